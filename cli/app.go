@@ -195,7 +195,7 @@ var sections = []struct {
 	names []string
 }{
 	{"start", []string{"init", "join", "approve", "run", "submit", "status", "ui", "doctor", "help"}},
-	{"jobs", []string{"ls", "ps", "show", "logs", "wait", "get", "cancel", "retry", "pause", "resume", "rm", "schedule", "recipe"}},
+	{"jobs", []string{"ls", "ps", "show", "logs", "exec", "wait", "get", "cancel", "retry", "pause", "resume", "rm", "schedule", "recipe"}},
 	{"machines", []string{"node", "alerts", "service", "stop", "restart", "upgrade", "backup", "token", "login", "logout", "leave", "version"}},
 	{"advanced", []string{"queue", "priority", "events", "client", "serve", "api", "task", "simulate", "recover", "completion", "man"}},
 }

@@ -194,6 +194,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.withheld()
 	later.lostLeases()
 	later.hurried()
+	later.exec()
 	later.startsOnce()
 	later.obstacles()
 	later.scripts()

@@ -173,9 +173,9 @@ func (e jobEdit) refreshReady() {
 func (e jobEdit) begin() {
 	e.s.Jobs.live++
 	e.j.person = task.PersonOf(e.s.Jobs.SubmitterOf(e.j))
-	if e.j.Spec.HasSlotless() {
-		i, _ := slices.BinarySearch(e.s.Jobs.slotless, e.j.Seq)
-		e.s.Jobs.slotless = slices.Insert(e.s.Jobs.slotless, i, e.j.Seq)
+	if list := e.s.Jobs.apartList(e.j); list != nil {
+		i, _ := slices.BinarySearch(*list, e.j.Seq)
+		*list = slices.Insert(*list, i, e.j.Seq)
 	}
 	e.j.queue.users++
 	if e.j.Schedule != "" {
@@ -186,8 +186,10 @@ func (e jobEdit) begin() {
 // finish removes the job from the counts of unfinished jobs.
 func (e jobEdit) finish() {
 	e.s.Jobs.live--
-	if i, found := slices.BinarySearch(e.s.Jobs.slotless, e.j.Seq); found {
-		e.s.Jobs.slotless = slices.Delete(e.s.Jobs.slotless, i, i+1)
+	for _, list := range []*[]int{&e.s.Jobs.slotless, &e.s.Jobs.execs} {
+		if i, found := slices.BinarySearch(*list, e.j.Seq); found {
+			*list = slices.Delete(*list, i, i+1)
+		}
 	}
 	e.noteStop()
 	e.j.queue.users--

@@ -20,6 +20,7 @@ type Jobs struct {
 	weight    int64        // approximate memory use of all jobs, in bytes
 
 	slotless []int // sorted sequence numbers of the unfinished jobs with a stage that needs no slot
+	execs    []int // the same for the execs, which slotless does not have
 }
 
 // Limits on the sequence numbers of jobs, which must fit a 32-bit int.

@@ -10,9 +10,9 @@ import (
 // machine may be switched off at any moment.
 
 // placesInQueue returns how much a lease of the job counts for the limits of its queue. A launcher that took the last place would wait
-// for its child for ever.
+// for its child for ever, and an exec is outside all limits.
 func (j *Job) placesInQueue() int {
-	if j.Spec.IsLauncher() {
+	if j.Spec.IsLauncher() || j.Spec.IsExec() {
 		return 0
 	}
 	return 1

@@ -162,7 +162,8 @@ func (c *Grant) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	if n.Incarnation != c.Incarnation || n.Draining || !n.Online {
+	isDrained := n.Draining && !s.isExecFor(s.Jobs.Get(c.Job), c.Node)
+	if n.Incarnation != c.Incarnation || isDrained || !n.Online {
 		return refuse(task.ErrConflict, "", "node %s cannot take work: it is offline, draining or has restarted", n.Info.Name)
 	}
 	for i := 1; i < len(c.Shards); i++ {
@@ -219,6 +220,9 @@ func (c *Grant) apply(s *State) Result {
 
 // fits reports whether the node may run the shard, and both the node and the job's queue have a free slot.
 func (c *Grant) fits(e stageEdit, n *Node, shard int) bool {
+	if e.j.Spec.IsExec() {
+		return e.s.isExecFor(e.j, c.Node)
+	}
 	pin := e.j.PinnedTo(c.Stage, shard)
 	if pin != "" && pin != c.Node {
 		return false

@@ -14,6 +14,9 @@ func (e shardEdit) mustNotStartAgain(made *produced) bool {
 	if !e.spec.StartsOnce() || isCancelled {
 		return false
 	}
+	if e.j.Spec.IsExec() { // no other machine could run it, and its caller must not wait
+		return true
+	}
 	if made != nil {
 		return !made.notBegun
 	}

@@ -39,7 +39,7 @@ func (c *RetryJob) apply(s *State) Result {
 	if done != nil {
 		return *done
 	}
-	problem = c.check(s, j)
+	problem = cmp.Or(refuseExecRetry(j), c.check(s, j))
 	if problem != nil {
 		return Result{Err: problem}
 	}

@@ -55,6 +55,9 @@ func (e jobEdit) end() {
 	e.j.Closing = false
 	e.setState(state, e.j.CancelReason)
 	e.settleBacklogs()
+	if e.j.Spec.IsExec() { // only its caller cares, and alerts and schedules may mean another job by its name
+		return
+	}
 	if e.j.Spec.Parent.Job == "" { // the launcher reports the failure of its child
 		e.s.Alerts.jobEnded(e.j, e.s.Uptime)
 	}

@@ -54,7 +54,7 @@ func (c *SubmitJob) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	if problem := cmp.Or(s.Nodes.Unsupported(spec.newest), s.Alerts.CanNotify(&spec.Spec)); problem != nil {
+	if problem := cmp.Or(s.Nodes.Unsupported(spec.newest), s.Alerts.CanNotify(&spec.Spec), s.checkExec(spec)); problem != nil {
 		return Result{Err: problem}
 	}
 	if spec.Schedule != nil {
@@ -149,7 +149,7 @@ func (s *State) Preview(c *SubmitJob) *Job {
 		return nil
 	}
 	spec, problem := s.specs.intern(string(c.Spec), c.Digest)
-	if problem != nil || spec.Schedule != nil || spec.IdempotencyKey != "" || spec.Parent.Job != "" {
+	if problem != nil || spec.Schedule != nil || spec.IdempotencyKey != "" || spec.Parent.Job != "" || spec.IsExec() {
 		return nil
 	}
 	queue, problem := s.Queues.forSpec(spec)

@@ -71,6 +71,7 @@ var newUses = []Feature{
 	SeveralFileStages,
 	KeptHeadings,
 	NameInAnyScript,
+	Execs, // before StartingOnce, which an exec uses too
 	StartingOnce,
 }
 

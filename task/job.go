@@ -47,6 +47,9 @@ type Spec struct {
 	Parent Parent `json:"parent,omitzero"`
 
 	Params []Param `json:"params,omitempty"` // in the order of the job file
+
+	Target Fence `json:"target,omitempty"` // of an exec: the attempt beside which it runs
+
 	// Origins has the paths of the input files and folders that are not in Dir, by their names in the job. Like Dir, it is not stored.
 	Origins map[string]string `json:"-"`
 	Into    string            `json:"-"` // the folder for the results, if the submitting command does not write them into the current one
@@ -85,6 +88,7 @@ func (s *Spec) CannotBecome(to *Spec) string {
 		differs("priority", s.Priority, to.Priority),
 		differs("idempotency_key", s.IdempotencyKey, to.IdempotencyKey),
 		changed("key_window", s.KeyWindow, to.KeyWindow),
+		changed("target", s.Target, to.Target),
 		differs("the list of stages", Map(s.Stages, name), Map(to.Stages, name)))
 	for i := 0; why == "" && i < len(s.Stages); i++ {
 		why = s.Stages[i].cannotBecome(&to.Stages[i])

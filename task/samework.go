@@ -71,6 +71,7 @@ var (
 		{"Line", asSetting},
 		{"Parent", ForDigest},
 		{"Params", asInput | ForKey},
+		{"Target", asInput},
 		{"Origins", asRemark},
 		{"Into", asRemark},
 		{"BuiltIn", asRemark},

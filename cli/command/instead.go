@@ -23,7 +23,7 @@ func InsteadOf(name string) string {
 	switch name {
 	case "ps", "top", "htop", "btop", "atop", "w", "who", "tasks", "running", "procs", "processes", "squeue", "qstat":
 		return "To see what runs where, and for whom: " + paste.Command("lanjobs ps") + " · to keep it on the screen: " + paste.Command("lanjobs ps --watch")
-	case "shell", "ssh", "exec", "sh", "bash", "zsh", "attach", "console", "terminal":
+	case "shell", "ssh", "sh", "bash", "zsh", "attach", "console", "terminal":
 		return NoTerminal
 	}
 	return ""

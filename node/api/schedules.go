@@ -210,7 +210,7 @@ func lastSuccess(v *view.View, name string, dated bool, due int64) (last *fsm.Jo
 		return nil
 	}
 	for j := range v.Jobs.Each {
-		if j.Spec.Name != name || !j.State.Successful() {
+		if j.Spec.Name != name || j.Spec.IsExec() || !j.State.Successful() {
 			continue
 		}
 		isForTime := !dated || j.DueOfFollowers()/1000 == due/1000

@@ -159,6 +159,7 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 		d.orders = true
 	}
 	grants := plan.Place(v)
+	grants = append(grants, plan.PlaceExecs(s, func(id task.NodeID) bool { return polls[id] != nil })...)
 	for _, c := range grants {
 		if g, ok := c.(*fsm.Grant); ok {
 			d.polls[g.Node] = polls[g.Node]

@@ -42,7 +42,7 @@ type attempt struct {
 	over        async.Signal // notifies readers of the log when the attempt ends
 	logNews     async.Signal // notifies them also of the answer to guard.OpWatch
 	exit        *guard.Exit
-	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process
+	outcome     *task.Outcome // set if the attempt ended before it was sent to the guard process, or has outlived its target
 	abort       func()        // cancels the transfer of the attempt's files, or its wait for the setup; may be nil
 	endpoint    *endpoint.Endpoint
 	setupRun    *attempt                  // the run of the setup script that this attempt has started, if any
@@ -50,6 +50,7 @@ type attempt struct {
 	questions   []*question               // those of askGuard that wait for their answer
 	saver       atomic.Pointer[autoSaver] // nil without checkpoint_every
 	filledDisk  atomic.Bool               // the node has killed the task to save the space of the ledger
+	hasHadExec  atomic.Bool               // an exec may still be in the attempt's folder, so no other task may get that
 	outputs     outputWatch
 }
 
@@ -87,7 +88,7 @@ func (r *Runner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines, tu
 		defer cancel()
 		return r.begin(ctx, at, stage, slices.Concat(spec.Files, stage.Files), a.Checkpoint)
 	}
-	isPlain := rec.Workspace == nil && !stage.SetsUp() && !preflight.NeedsDisk(stage) && !stage.LeaveRunning && !stage.ProtectsItemFiles()
+	isPlain := rec.Workspace == nil && !spec.IsExec() && !stage.SetsUp() && !preflight.NeedsDisk(stage) && !stage.LeaveRunning && !stage.ProtectsItemFiles()
 	if turn == nil && isPlain && stage.User == "" && r.cfg.RunAs == "" {
 		return begin()
 	}
@@ -139,6 +140,13 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 	if err := r.cfg.Logs.Drop(a.assignment.Fence); err != nil {
 		r.log.Warn("cannot look for an old log of the attempt", "execution", a.x, "error", err)
 	}
+	if a.record.Target != 0 {
+		completed, err := r.beside(a, stage)
+		if err != nil {
+			return r.abandon(a, err)
+		}
+		stage = completed
+	}
 	if err := refuseLeaveRunning(runtime.GOOS, r.cfg.NodeName, stage); err != nil {
 		return r.abandon(a, err)
 	}
@@ -184,7 +192,7 @@ func (r *Runner) begin(ctx context.Context, a *attempt, stage *task.StageSpec, f
 func (r *Runner) abandon(a *attempt, err error) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	a.outcome = a.notStarted(err)
+	a.outcome = a.notStarted(a.record.explainForExec(err))
 	if a.outcome != nil {
 		r.endLocked(a, &guard.Exit{})
 		return nil

@@ -60,7 +60,7 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	} else {
 		_ = fileop.Remove(r.cfg.paths(a.x).Socket) // that of the node's previous process, if the task has ended while the node was down
 	}
-	isEmpty := a.record.leavesSpare(&exit) // the next task may then have its folder already
+	isEmpty := !a.hasHadExec.Load() && a.record.leavesSpare(&exit) // the next task may then have its folder already
 	if isEmpty {
 		r.spares.put(spare{job: a.assignment.Job, x: a.x, socket: socket})
 	} else {

@@ -19,7 +19,8 @@ import (
 // of a stage with leave_running is there for its programs.
 func mayDropFiles(spec *task.Spec, stage *task.StageSpec) bool {
 	returnsData := stage.KeepsFiles() || stage.HasBlocks() || spec.Reader == task.ReaderInOrder
-	return stage.Workdir == "" && !returnsData && !stage.LeaveRunning
+	hasPrivateFolder := stage.Workdir == "" && !spec.IsExec()
+	return hasPrivateFolder && !returnsData && !stage.LeaveRunning
 }
 
 // maxStoredInventory is how many given files a record may list. With more, a node that has restarted cannot look for dropped files.

@@ -71,6 +71,8 @@ type record struct {
 	Workspace *workspace.Workspace `json:",omitempty"` // nil if the attempt transfers no files
 	Boot      string               `json:",omitempty"` // the system's boot id when the attempt started; set only with Workspace
 
+	Target task.Fence `json:",omitempty"` // of an exec; see exec.go
+
 	SetupKey setupcache.Key `json:",omitempty"` // the folder of the stage's setup script, which must stay while the attempt runs
 	SetupRun bool           `json:",omitempty"` // the record is that of the script which makes this folder
 
@@ -108,6 +110,7 @@ func newRecord(a *task.Assignment, spec *task.Spec, node, dir string) (*record, 
 	r := &record{Assignment: *a, StallTimeout: stage.StallTimeout, ExitCodes: stage.Retry.ExitCodes, OnOOM: stage.OnOOM, HasReader: spec.HasReader(), Batch: batch.StageOf(stage, spec.Reader), Columns: stage.Columns, Image: stage.Image,
 		Info: taskclient.TaskInfo{JobID: a.Job, JobName: spec.Name, Stage: stage.Name, Shard: a.Shard, Shards: a.Of, Item: a.Item, Range: a.Range, Attempt: a.Attempt,
 			ExecutionID: a.Execution(), Fence: a.Fence, Node: node, Queue: spec.Queue, AfterJobID: a.After, Dir: dir}}
+	r.Target = spec.Target
 	r.OnStop = stage.StopPolicy()
 	r.SavesOutput = stage.ChoosesCheckpointFiles()
 	r.CheckpointEvery = stage.CheckpointEvery

@@ -229,6 +229,9 @@ func (r *Runner) open() error {
 			setupRuns = append(setupRuns, a)
 			continue
 		}
+		if a.record.Target != 0 {
+			r.endWithTarget(a)
+		}
 		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.savesFiles(), Ran: a.ran, FrozenAt: a.frozenAt,
 			Enqueued: a.record.Enqueued})
 	}

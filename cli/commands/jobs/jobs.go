@@ -23,7 +23,7 @@ import (
 // Commands returns the commands that act on stored jobs, schedules and queues.
 func Commands() []*command.Command {
 	return []*command.Command{lsCommand(), showCommand(), logsCommand(), getCommand(), eventsCommand(), cancelCommand(), retryCommand(), pauseCommand(), resumeCommand(),
-		waitCommand(), priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
+		waitCommand(), execCommand(), priorityCommand(), rmCommand(), scheduleGroup(), queueGroup()}
 }
 
 var tasksOfMachine = "To see what a machine runs: " + paste.Command("lanjobs ps NODE")

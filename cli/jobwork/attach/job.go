@@ -23,6 +23,9 @@ const (
 	outputWait = 2 * time.Second  // how long it prints the last output of a job that it has stopped
 )
 
+// ErrNotAccepted is the cause of an error with which Follow gives up a job that no machine has accepted.
+var ErrNotAccepted = errors.New("no machine has accepted the job")
+
 // Job is a job that does not outlive its command.
 type Job struct {
 	Call     *command.Call
@@ -66,6 +69,9 @@ func (j *Job) Run(ctx context.Context) (*apitype.JobView, error) {
 	ctx = context.WithoutCancel(ctx)
 	if reply.Existed {
 		return nil, j.endedBy(cause, &leftover{reply.ID, "is not cancelled, because an earlier command has submitted it"})
+	}
+	if errors.Is(cause, ErrNotAccepted) {
+		return nil, j.endedBy(cause, j.withdraw(ctx, reply.ID))
 	}
 	left := j.stop(ctx, reply.ID, reasonFor(cause))
 	if left == nil {

@@ -73,6 +73,17 @@ func (j *Job) stopGently(ctx context.Context, id task.JobID, reason string) *lef
 	return j.awaitEnd(waiting, id)
 }
 
+// withdraw cancels a job that no machine has accepted. It does not wait, because a silent machine would report no end.
+func (j *Job) withdraw(ctx context.Context, id task.JobID) *leftover {
+	asking, release := transport.WithTimeout(ctx, j.Call.Clock, cancelWait)
+	defer release()
+	cancel := apitype.CancelJob.At(id).Set("reason", "its machine has not accepted it in time").Set("grace", killAtOnce)
+	if _, err := j.Call.API.Write(asking, cancel); err != nil {
+		return notCancelled(id)
+	}
+	return nil
+}
+
 func notCancelled(id task.JobID) *leftover {
 	return &leftover{id, "may still be running, because the cluster has not accepted the cancel"}
 }

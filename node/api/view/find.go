@@ -22,13 +22,20 @@ func FindJob(s *fsm.State, ref string) (*fsm.Job, error) {
 	}
 	ref = names.Normal(ref)
 	var begins []*fsm.Job
+	var newestExec *fsm.Job // it must not hide a job that somebody has called exec
 	for j := range s.Jobs.NewestFirst {
-		if j.Spec.Name == ref {
+		if j.Spec.Name == ref && !j.Spec.IsExec() {
 			return j, nil
+		}
+		if j.Spec.Name == ref && newestExec == nil {
+			newestExec = j
 		}
 		if len(ref) > 1 && len(begins) <= MaxNamed && strings.HasPrefix(string(j.ID), ref) {
 			begins = append(begins, j)
 		}
+	}
+	if newestExec != nil && s.Schedules.Get(ref) == nil {
+		return newestExec, nil
 	}
 	switch len(begins) {
 	case 0:

@@ -14,7 +14,7 @@ func (v *View) CallersJob(found *fsm.Job, ref string, caller task.Person) task.J
 		return ""
 	}
 	for j := range v.Jobs.NewestFirst {
-		if j.Spec.Name != found.Spec.Name {
+		if j.Spec.Name != found.Spec.Name || j.Spec.IsExec() != found.Spec.IsExec() {
 			continue
 		}
 		itsOwner, itsSchedule := v.ownerAndSchedule(j)

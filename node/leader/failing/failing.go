@@ -67,6 +67,9 @@ func (f *Scan) Look(s *fsm.State) (more bool) {
 
 // finish scans the remaining shards of a job for failed attempts. It returns false if it reaches the scan limit first.
 func (f *Scan) finish(s *fsm.State, j *fsm.Job, end int) bool {
+	if j.Spec.IsExec() { // a look at a faulty machine must not push its failures out of the count
+		return f.scanned < end
+	}
 	for ; f.stage < len(j.Stages); f.stage, f.shard = f.stage+1, 0 {
 		for st := &j.Stages[f.stage]; f.shard < st.Len(); f.shard++ {
 			if f.scanned >= end {

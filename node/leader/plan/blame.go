@@ -31,6 +31,7 @@ func (v *View) NoteReport(report *fsm.Report, awake time.Duration) {
 		}
 		j, stage := v.State.Jobs.BySeq(l.Seq), l.Ref.Stage
 		switch {
+		case j.Spec.IsExec(): // no other machine could do better
 		case o.End != task.EndUnmet && j.Spec.Stages[stage].StartsOnce() && !r.NotBegun:
 			// The shard gets no free try, so its outcome stays as reported. The machine may still be kept from other shards.
 			v.blame(j, l, new(*r), awake)

@@ -78,7 +78,7 @@ func (l *learner) fromDownloads() {
 
 func (l *learner) fromReport(node task.NodeID, r *task.Report) {
 	lease := l.State.Leases.Get(r.Fence)
-	if lease == nil || lease.Node != node {
+	if lease == nil || lease.Node != node || l.State.Jobs.BySeq(lease.Seq).Spec.IsExec() {
 		return
 	}
 	j, stage := l.State.Jobs.BySeq(lease.Seq), lease.Ref.Stage

@@ -66,7 +66,7 @@ func StopOrder(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopRe
 	if j.Stages[l.Ref.Stage].Stopping {
 		return task.StopCancel, grace, true
 	}
-	if n := s.Nodes.Get(l.Node); n.Draining && n.DrainUntil <= now {
+	if n := s.Nodes.Get(l.Node); n.Draining && n.DrainUntil <= now && !j.Spec.IsExec() { // an exec ends with its target
 		return task.StopDrain, grace, true
 	}
 	if j.Shard(l.Ref.Stage, l.Ref.Shard).Move().Stopped == l.Fence {

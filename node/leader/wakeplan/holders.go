@@ -18,7 +18,7 @@ const (
 	maxLooked = 1024
 )
 
-// liveJobs yields the newest unfinished jobs that may start shards.
+// liveJobs yields the newest unfinished jobs that may start shards. An exec wakes no machine.
 func (w *Waking) liveJobs() iter.Seq[*fsm.Job] {
 	return func(yield func(*fsm.Job) bool) {
 		left := min(w.State.Jobs.Live(), maxLooked)
@@ -27,7 +27,7 @@ func (w *Waking) liveJobs() iter.Seq[*fsm.Job] {
 				return left > 0
 			}
 			left--
-			return (j.IsHeld() || yield(j)) && left > 0
+			return (j.IsHeld() || j.Spec.IsExec() || yield(j)) && left > 0
 		})
 	}
 }

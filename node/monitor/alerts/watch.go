@@ -63,6 +63,9 @@ func newScan(v *plan.View, wall time.Time, facts Facts) *scan {
 	looked := 0
 	v.State.Jobs.NewestFirst(func(j *fsm.Job) bool {
 		looked++
+		if j.Spec.IsExec() { // its caller has seen how it ended
+			return looked < maxJobs
+		}
 		if looked <= sample {
 			l.jobs = append(l.jobs, j)
 		}

@@ -2,7 +2,6 @@ package typed
 
 import (
 	"fmt"
-	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
@@ -13,17 +12,15 @@ import (
 // This file has what is different for a line that stands in for its program (--attach). A tool has written such a line, so lanjobs
 // changes no word of it, and does not guess what it means.
 
-// tildeVar is the variable through which an argument keeps its leading ~. A job file has no escape for that.
-const tildeVar = "LITERAL_TILDE"
-
 // standIn makes the program get its arguments as they were typed, and start only once.
 func (f *file) standIn(req *request.Request) {
-	f.Command = task.Map(req.Command, task.EscapeVars)
-	for i, word := range f.Command {
-		if strings.HasPrefix(word, "~/") || strings.HasPrefix(word, `~\`) {
-			f.Command[i] = "${" + tildeVar + "}" + word[1:]
-			f.Env = map[string]string{tildeVar: "~"}
-		}
+	words, env := task.LiteralCommand(req.Command)
+	f.Command = words
+	if len(env) > 0 {
+		f.Env = map[string]string{}
+	}
+	for _, variable := range env {
+		f.Env[variable.Name] = variable.Value
 	}
 	if req.StartsOnce() {
 		f.OnStop = task.OnStopFail

@@ -1,0 +1,140 @@
+package jobs
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"lanjobs/cli/client"
+	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/attach"
+	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/terminal/exit"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/async"
+	"lanjobs/task/text/paste"
+	"lanjobs/transport"
+)
+
+// execAnswerWait is how long the machine of a task may take to accept an exec. The cluster needs a minute to notice that a machine is gone.
+const execAnswerWait = 2 * time.Second
+
+func execCommand() *command.Command {
+	return &command.Command{
+		Name: "exec", Operands: "JOB[/STAGE/N] -- COMMAND…", Min: 1, Max: 1, Line: true,
+		Short: "run a command in the folder of a running task",
+		Long: `  lanjobs exec solve/main/3 -- ls -l
+  lanjobs exec solve -- tail -f solver.log
+  lanjobs exec solve -- sh -c 'du -sh * | sort -h'
+JOB alone is enough if only one of its tasks runs. The command runs on the task's machine, as the task's user and with its PATH, even if that machine is full.
+It gets no other variables of the task, no input and no terminal. For a task in a container, it runs beside the container.
+The arguments stay as they are: for *, $NAME or a pipe on that machine, use sh -c.
+The command is a job called exec, so its output is stored, and every viewer can read it. Files that it writes into the folder become the task's.
+It is stopped when the task ends. The exit code is the command's, or 125 if lanjobs cannot run it.`,
+		Takes:      command.TakesNode,
+		Instead:    map[string]string{"i": command.NoTerminal, "t": command.NoTerminal, "it": command.NoTerminal, "tty": command.NoTerminal},
+		Attachment: func([]string) command.Attachment { return command.AsProgram },
+		Run:        runExec,
+	}
+}
+
+func runExec(ctx context.Context, c *command.Call) error {
+	if err := checkExecCommand(c); err != nil {
+		return err
+	}
+	cluster, err := c.RecentStatus(ctx)
+	if err != nil {
+		return err
+	}
+	if tooOld := task.Execs.Unsupported(cluster.Oldest()); tooOld != nil {
+		return tooOld
+	}
+	target, err := findExecTarget(ctx, c, c.Args[0])
+	if err != nil {
+		return err
+	}
+	run := &execRun{
+		call:   c,
+		target: target,
+		spec:   task.NewExec(target.Fence, c.After),
+		logs:   &follow.Logs{API: c.API, Report: c.Report, Sinks: follow.Sinks(c.Screen), Data: true, Whole: true},
+	}
+	job := &attach.Job{Call: c, Spec: run.spec, Logs: run.logs, Submit: run.submit, Follow: run.follow}
+	ended, err := job.Run(ctx)
+	if err != nil {
+		return err
+	}
+	noteMissingInput(c)
+	return job.Outcome(ctx, ended)
+}
+
+func checkExecCommand(c *command.Call) error {
+	if len(c.After) == 0 || c.After[0] == "" {
+		return c.Usage("COMMAND is missing. To list the task's files: %s", paste.Command("lanjobs exec %s -- ls -l", c.Args[0]))
+	}
+	for _, word := range c.After {
+		if !utf8.ValidString(word) { // JSON would replace such bytes
+			return c.Usage("the argument %q is not UTF-8. Let a shell find the name, as in: sh -c 'cat caf*'", word)
+		}
+	}
+	return nil
+}
+
+// noteMissingInput explains why a shell has ended at once, or why a command has not seen its input.
+func noteMissingInput(c *command.Call) {
+	isBareShell := len(c.After) == 1 && slices.Contains([]string{"sh", "bash", "zsh", "pwsh", "powershell", "cmd"}, c.After[0])
+	switch {
+	case c.Input.HasWaitingBytes():
+		c.Report.Warn("lanjobs: note: standard input was not passed on to the command.")
+	case isBareShell:
+		c.Report.Note("lanjobs: note: exec has no terminal, so the shell has ended at once. Give it a line: %s",
+			paste.Command("lanjobs exec %s -- sh -c 'ls -l'", c.Args[0]))
+	}
+}
+
+// execRun is the job of one call of lanjobs exec.
+type execRun struct {
+	call   *command.Call
+	target *apitype.ShardView
+	spec   *task.Spec
+	logs   *follow.Logs
+}
+
+func (e *execRun) submit(ctx context.Context) (*apitype.SubmitReply, error) {
+	body, err := json.Marshal(e.spec)
+	if err != nil {
+		return nil, err
+	}
+	return e.call.API.Write(ctx, apitype.SubmitJob.With(apitype.Typed{Type: transport.ContentTypeSpec, Text: body}))
+}
+
+// follow prints the output until the job ends. It gives up if the machine does not accept the job in time.
+func (e *execRun) follow(ctx context.Context, id task.JobID) ([]apitype.JobView, error) {
+	c := e.call
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	defer client.Background(ctx, func(ctx context.Context) {
+		if async.Sleep(ctx, c.Clock, execAnswerWait) && e.isUnaccepted(ctx, id) {
+			giveUp(e.noAnswer())
+		}
+	})()
+	return e.logs.Follow(ctx, id, follow.WithHoldUps(follow.Silent(c.Screen), c.Report))
+}
+
+func (e *execRun) isUnaccepted(ctx context.Context, id task.JobID) bool {
+	shard, err := e.call.API.Read(ctx, apitype.GetShard.At(id, task.DefaultStage, 0))
+	return err == nil && (shard.State == task.ShardPending.String() || shard.State == task.ShardAssigned.String())
+}
+
+func (e *execRun) noAnswer() error {
+	return &exit.Error{
+		Code:   attach.Failed,
+		Cause:  attach.ErrNotAccepted,
+		Detail: fmt.Sprintf("the task's machine %s has not accepted the command within %s.", e.target.NodeName, execAnswerWait),
+		Hint:   "It may be off or very busy. More: " + paste.Command("lanjobs node show %s", e.target.NodeName),
+	}
+}
