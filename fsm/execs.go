@@ -80,3 +80,11 @@ func refuseExecRetry(j *Job) *task.Problem {
 	}
 	return problemf(task.ErrConflict, "To run its command again: "+paste.Command("lanjobs exec JOB -- COMMAND"), "job %s is an exec, which runs only once", j.ID)
 }
+
+// Retriable returns how many failed shards of the job a retry could run again. An exec has none, so no list or count of failures has it.
+func (j *Job) Retriable() int {
+	if j.Spec.IsExec() {
+		return 0
+	}
+	return j.Dead()
+}

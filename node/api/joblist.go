@@ -116,7 +116,7 @@ func (f *jobFilter) match(j *fsm.Job) bool {
 	if !hasState || !hasQueue || !hasName || isTooOld || isTooNew {
 		return false
 	}
-	if f.dead && j.Dead() == 0 {
+	if f.dead && j.Retriable() == 0 {
 		return false
 	}
 	return matchLabels(f.labels, j.Spec.ShownLabels()) && f.found(j)
@@ -188,7 +188,7 @@ func (f jobFilter) count(s *fsm.State) (jobs map[task.JobState]int, dead int) {
 	f.states, jobs = nil, map[task.JobState]int{}
 	for j := range f.apply(view.NewestJobs(s, maxScannedJobs)) {
 		jobs[j.State]++
-		dead += j.Dead()
+		dead += j.Retriable()
 	}
 	return jobs, dead
 }

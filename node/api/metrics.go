@@ -62,7 +62,7 @@ func (h *metricHandlers) state(q *request) *observe.Cluster {
 			if !j.State.Final() {
 				out.Unfinished[j.State]++
 			}
-			out.Dead[j.Queue()] += j.Dead()
+			out.Dead[j.Queue()] += j.Retriable()
 		}
 	})
 	return out

@@ -83,13 +83,18 @@ func execRefusal(format string, args ...any) error {
 	return &workspace.Ended{Outcome: task.Outcome{End: task.EndStartFailed, Message: task.OneLine(fmt.Sprintf(format, args...))}}
 }
 
-// explainForExec replaces the error about a missing workdir, whose advice is for the author of a job. It returns other errors as they are.
+// explainForExec replaces the errors whose advice is for the author of a job. It returns other errors as they are.
 func (rec *record) explainForExec(err error) error {
 	bad, _ := errors.AsType[*preflight.StartError](err)
-	if rec.Target == 0 || bad == nil || bad.Lacks.Kind != task.NeedFolder {
+	switch {
+	case rec.Target == 0 || bad == nil:
 		return err
+	case bad.Lacks.Kind == task.NeedFolder:
+		return execRefusal("the task's folder is gone, or its disk does not answer")
+	case bad.Lacks.Kind == task.NeedProgram && bad.Code == preflight.NotFound:
+		return &preflight.StartError{Code: bad.Code, Text: fmt.Sprintf("no program %q on the task's PATH. For one in its folder, write ./ before the name", bad.Lacks.Name)}
 	}
-	return execRefusal("the task's folder is gone, or its disk does not answer")
+	return err
 }
 
 // endWithTarget stops an exec soon after its target has ended. A command such as tail -f would otherwise run for ever in a deleted folder.

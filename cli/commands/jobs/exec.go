@@ -25,7 +25,7 @@ const execAnswerWait = 2 * time.Second
 
 func execCommand() *command.Command {
 	return &command.Command{
-		Name: "exec", Operands: "JOB[/STAGE/N] -- COMMAND…", Min: 1, Max: 1, Line: true,
+		Name: "exec", Operands: "JOB[/STAGE/N] -- COMMAND…", Min: 1, Max: -1, Line: true,
 		Short: "run a command in the folder of a running task",
 		Long: `  lanjobs exec solve/main/3 -- ls -l
   lanjobs exec solve -- tail -f solver.log
@@ -73,6 +73,10 @@ func runExec(ctx context.Context, c *command.Call) error {
 }
 
 func checkExecCommand(c *command.Call) error {
+	if len(c.Args) > 1 {
+		words := slices.Concat(c.Args[1:], c.After)
+		return c.Usage("unexpected operand %q. Write -- before the command: %s", c.Args[1], paste.Command("lanjobs exec %s -- %s", c.Args[0], words))
+	}
 	if len(c.After) == 0 || c.After[0] == "" {
 		return c.Usage("COMMAND is missing. To list the task's files: %s", paste.Command("lanjobs exec %s -- ls -l", c.Args[0]))
 	}

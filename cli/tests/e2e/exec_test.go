@@ -34,9 +34,17 @@ func TestProcExecLooksInsideATask(t *testing.T) {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 	l.Want(a, 127, "no-such-program", "exec", "solve", "--", "no-such-program")
+	l.Want(a, 125, "lanjobs exec solve -- ls", "exec", "solve", "ls")
 	l.Want(a, 125, "COMMAND is missing", "exec", "solve")
 	l.Want(a, 125, "does not exist", "exec", "solve/main/7", "--", "true")
 	l.Want(a, 125, "at attempt 1", "exec", "solve/main/0#2", "--", "true")
+
+	if dead := l.Must(a, "ls", "--dead", "-o", "name"); dead != "" {
+		t.Errorf("these are offered for a retry: %s", dead)
+	}
+	if jobs := l.Status(a).Jobs; len(jobs) != 1 {
+		t.Errorf("status lists %d jobs", len(jobs))
+	}
 
 	l.Must(a, "queue", "pause", "default")
 	l.Must(a, "node", "drain", "a", "--deadline", "1h")

@@ -117,7 +117,9 @@ func (v *View) newestNamed(name string) *fsm.Job {
 	if v.named == nil {
 		v.named = map[string]*fsm.Job{}
 		for j := range v.Jobs.Each {
-			v.named[j.Spec.Name] = j
+			if !j.Spec.IsExec() {
+				v.named[j.Spec.Name] = j
+			}
 		}
 	}
 	return v.named[name]

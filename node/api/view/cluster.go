@@ -179,13 +179,17 @@ func survives(n int, failure string) string {
 // StatusEnded is the number of finished jobs in the status.
 const StatusEnded = 10
 
-// RecentJobs returns the unfinished jobs and the newest finished ones, the newest first.
+// RecentJobs returns the unfinished jobs and the newest finished ones, the newest first. It leaves out finished execs, or a few looks
+// at a task would push all real jobs from the list.
 func (v *View) RecentJobs() []apitype.JobView {
 	out := []apitype.JobView{}
 	left := v.Jobs.Live()
 	live := apitype.MaxUnfinished
 	ended := StatusEnded
 	v.Jobs.NewestFirst(func(j *fsm.Job) bool {
+		if j.State.Final() && j.Spec.IsExec() {
+			return true
+		}
 		if j.State.Final() {
 			ended--
 			if ended >= 0 {

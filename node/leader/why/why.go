@@ -72,11 +72,22 @@ func (e *Explainer) Note(j *fsm.Job) string {
 	return strings.TrimSuffix(strings.Join(texts, "; ")+"; "+note, "; ")
 }
 
+// lastEndOf says how the last attempt of a shard has ended, or returns "" if it has had none.
+func lastEndOf(sh *fsm.Shard) string {
+	history := sh.History()
+	if len(history) == 0 {
+		return ""
+	}
+	return history[len(history)-1].Outcome.Full()
+}
+
 // stateNote returns what a job's own state has to say.
 func (e *Explainer) stateNote(j *fsm.Job) string {
 	active, failed := j.Active(), j.Dead()
 	endedWithFailures := j.State == task.JobFailed || j.State == task.JobPartial
 	switch {
+	case j.Spec.IsExec() && failed > 0:
+		return lastEndOf(j.Shard(0, 0))
 	case endedWithFailures && failed > 0:
 		return paste.Command("lanjobs retry %s", j.ID)
 	case j.State.Final():
