@@ -71,7 +71,7 @@ var (
 		{"Line", asSetting},
 		{"Parent", ForDigest},
 		{"Params", asInput | ForKey},
-		{"Target", asInput},
+		{"Target", ForDigest},
 		{"Origins", asRemark},
 		{"Into", asRemark},
 		{"BuiltIn", asRemark},

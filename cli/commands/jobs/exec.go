@@ -8,7 +8,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/attach"
 	"lanjobs/cli/jobwork/follow"
@@ -20,8 +19,12 @@ import (
 	"lanjobs/transport"
 )
 
-// execAnswerWait is how long the machine of a task may take to accept an exec. The cluster needs a minute to notice that a machine is gone.
-const execAnswerWait = 2 * time.Second
+const (
+	// execAnswerWait is how long the machine of a task may take to accept an exec. The cluster needs a minute to notice that a machine is gone.
+	execAnswerWait = 2 * time.Second
+	// execLookEvery is how often the command asks whether it has.
+	execLookEvery = 25 * time.Millisecond
+)
 
 func execCommand() *command.Command {
 	return &command.Command{
@@ -56,6 +59,9 @@ func runExec(ctx context.Context, c *command.Call) error {
 	target, err := findExecTarget(ctx, c, c.Args[0])
 	if err != nil {
 		return err
+	}
+	if catch := c.Host.CatchBrokenPipes; catch != nil { // SIGPIPE would end this process, and leave the job
+		defer catch()()
 	}
 	run := &execRun{
 		call:   c,
@@ -116,22 +122,34 @@ func (e *execRun) submit(ctx context.Context) (*apitype.SubmitReply, error) {
 	return e.call.API.Write(ctx, apitype.SubmitJob.With(apitype.Typed{Type: transport.ContentTypeSpec, Text: body}))
 }
 
-// follow prints the output until the job ends. It gives up if the machine does not accept the job in time.
+// follow prints the output until the job ends.
 func (e *execRun) follow(ctx context.Context, id task.JobID) ([]apitype.JobView, error) {
-	c := e.call
-	ctx, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
-	defer client.Background(ctx, func(ctx context.Context) {
-		if async.Sleep(ctx, c.Clock, execAnswerWait) && e.isUnaccepted(ctx, id) {
-			giveUp(e.noAnswer())
-		}
-	})()
-	return e.logs.Follow(ctx, id, follow.WithHoldUps(follow.Silent(c.Screen), c.Report))
+	if err := e.awaitAcceptance(ctx, id); err != nil {
+		return nil, err
+	}
+	return e.logs.Follow(ctx, id, follow.WithHoldUps(follow.Silent(e.call.Screen), e.call.Report))
 }
 
-func (e *execRun) isUnaccepted(ctx context.Context, id task.JobID) bool {
-	shard, err := e.call.API.Read(ctx, apitype.GetShard.At(id, task.DefaultStage, 0))
-	return err == nil && (shard.State == task.ShardPending.String() || shard.State == task.ShardAssigned.String())
+// awaitAcceptance returns when the machine has confirmed the job's lease, or the job has ended. It gives up after execAnswerWait.
+func (e *execRun) awaitAcceptance(ctx context.Context, id task.JobID) error {
+	clock := e.call.Clock
+	limit := clock.Awake() + execAnswerWait
+	for {
+		isLastLook := clock.Awake() >= limit
+		shard, err := e.call.API.Read(ctx, apitype.GetShard.At(id, task.DefaultStage, 0))
+		if err != nil {
+			return err
+		}
+		isUnaccepted := shard.State == task.ShardPending.String() || shard.State == task.ShardAssigned.String()
+		switch {
+		case !isUnaccepted:
+			return nil
+		case isLastLook:
+			return e.noAnswer()
+		case !async.Sleep(ctx, clock, execLookEvery):
+			return context.Cause(ctx)
+		}
+	}
 }
 
 func (e *execRun) noAnswer() error {

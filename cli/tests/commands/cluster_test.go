@@ -496,7 +496,7 @@ func testCompletionLive(t *testing.T) {
 		"node drain ":                 "mini-1 mini-2 nas pc-win",
 		"events --node mi":            "mini-1 mini-2",
 		"run --on p":                  "pc-win",
-		"help e":                      "environment events exit-codes",
+		"help e":                      "environment events exec exit-codes",
 		"token ":                      "create ls rm",
 		"task st":                     "state",
 		"submit -- --wa":              "",

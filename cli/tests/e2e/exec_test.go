@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
 )
 
 // startHanging submits a job whose tasks hang, and waits until exec can read the file of each.
 func startHanging(l *harness.Lab, name, keys string, tasks ...string) (id string) {
 	a := l.Nodes[0]
-	id = l.Submit(a, l.JobFile(name, "name: "+name+"\n"+keys+"\nrun: echo \"stuck on $LANJOBS_NODE\" >solver.log; echo $$ >pid; exec sleep 600\n"))
+	id = l.Submit(a, l.File(name, keys, `echo "stuck on $LANJOBS_NODE" >solver.log; echo $$ >pid; exec sleep 600`))
 	for _, ref := range tasks {
 		l.WaitFor(harness.Patience, ref+" hangs", func() bool {
 			_, _, code := l.CLI(a, "", "exec", id+"/"+ref, "--", "test", "-s", "pid")
@@ -39,6 +40,10 @@ func TestProcExecLooksInsideATask(t *testing.T) {
 	l.Want(a, 125, "does not exist", "exec", "solve/main/7", "--", "true")
 	l.Want(a, 125, "at attempt 1", "exec", "solve/main/0#2", "--", "true")
 
+	l.Command("sh", "-c", `"$0" exec --data-dir "$1" solve -- yes | head -1`, l.Exe, a.Dir)
+	if state := l.Job(a, "exec").State; state != task.JobCancelled {
+		t.Errorf("after its reader has gone, the job is %s", state)
+	}
 	if dead := l.Must(a, "ls", "--dead", "-o", "name"); dead != "" {
 		t.Errorf("these are offered for a retry: %s", dead)
 	}
