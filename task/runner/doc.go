@@ -53,6 +53,8 @@
 //
 // An attempt from Enqueue is prepared and handed like any other, but the guard starts it only when a slot is free (slotqueue.go).
 //
+// An exec takes its working directory, user and PATH from the record of a running attempt, and is stopped soon after that has ended (exec.go).
+//
 // If the stage has a setup script, preparing includes its run or the wait for it (setuprun.go). If it has an image, preparing includes the
 // pull and the start of a container, and the guard's command is a stand-in for it (containers.go, package container).
 //
