@@ -168,6 +168,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.removal()
 	later.speeds()
 	later.scores()
+	later.overruns()
 	later.deliveries()
 	later.launcher()
 	later.wake()

@@ -56,6 +56,9 @@ func (s *State) NeededLevel() int {
 		if j.storesSpeeds() {
 			level = max(level, task.Speeds.Level)
 		}
+		if j.storesOverrun() {
+			level = max(level, namingOverruns.Level)
+		}
 		if j.waitsForIndirectNeed() {
 			level = max(level, orderlyCleanup.Level)
 		}

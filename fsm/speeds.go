@@ -36,6 +36,8 @@ type Share struct {
 	PeakMB             int          // of the largest attempt
 	Ended              task.Instant // of the last one
 	SumMB              int64        // the sum of the peaks of those that succeeded
+
+	Overrun Overrun `wire:"later"` // the largest one
 }
 
 // shareWeight is the number of bytes counted for a Share.
@@ -73,6 +75,7 @@ func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
 	s.Transfer += clampDuration(u.Fetch.Took) + clampDuration(u.Save.Took)
 	s.PeakMB = max(s.PeakMB, u.PeakMB)
 	s.Ended = e.s.Clock
+	e.noteOverrun(s, u.PeakMB)
 }
 
 // dropShares forgets the attempts of a stage that starts over, so that its shards do not count twice.

@@ -40,7 +40,7 @@ func (w *world) speed() Command {
 
 // measure often gives a report a usage, and lets an attempt that was asked to move do so.
 func (w *world) measure(r *task.Report) {
-	r.Usage = pick(w, task.Usage{}, someUsage, task.Usage{Run: 5, PeakMB: 80})
+	r.Usage = pick(w, task.Usage{}, someUsage, task.Usage{Run: 5, PeakMB: 280})
 	if l := w.s.Leases.Get(r.Fence); l != nil && !w.one(4) && w.s.Jobs.BySeq(l.Seq).Shard(l.Ref.Stage, l.Ref.Shard).Move().Asked == r.Fence {
 		r.Outcome = task.Outcome{End: task.EndMoved}
 	}
@@ -60,7 +60,12 @@ func (m *model) addUsage(node task.NodeID, r task.Report) {
 		s.Succeeded++
 		s.SumMB += int64(u.PeakMB)
 	}
-	st.shares[node] = Share{node, s.Succeeded, s.Run + u.Run, s.CPU + u.CPU, s.Transfer + u.Fetch.Took + u.Save.Took, max(s.PeakMB, u.PeakMB), m.clock, s.SumMB}
+	job := m.jobs[r.Job]
+	limitMB := job.spec.Stages[r.Stage].Resources.MemoryMB
+	if job.orderly && limitMB > 0 && u.PeakMB > max(2*limitMB, s.Overrun.PeakMB) {
+		s.Overrun = Overrun{r.Shard, u.PeakMB, limitMB}
+	}
+	st.shares[node] = Share{node, s.Succeeded, s.Run + u.Run, s.CPU + u.CPU, s.Transfer + u.Fetch.Took + u.Save.Took, max(s.PeakMB, u.PeakMB), m.clock, s.SumMB, s.Overrun}
 }
 
 func (m *mStage) compareShares(st *Stage) error {

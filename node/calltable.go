@@ -34,6 +34,7 @@ var calls = map[transport.Method]call{
 	transport.MethodDoctor:    {instance: answer(itself, backend.answerDoctor)},
 	transport.MethodWake:      {instance: answer(itself, backend.answerWake)},
 	transport.MethodStorage:   {instance: answer(itself, backend.answerStorage)},
+	transport.MethodLive:      {instance: answer(itself, backend.answerLive)},
 	transport.MethodPath:      {instance: answer(itself, backend.answerPath)},
 	transport.MethodProbe:     {instance: answer(peersOf, (*peers.Tester).AnswerProbe), strangers: true},
 	transport.MethodHistory:   {instance: answer(itself, backend.answerHistory), strangers: true},

@@ -64,6 +64,7 @@ func (a *API) routes() []route {
 	whole := wholeJobHandlers{a, &jobs, &shards, &files, &schedules}
 	queues := queueHandlers{newResource(ledger, view.FindQueue, (*view.View).QueueView)}
 	nodes := nodeHandlers{newResource(ledger, view.FindNode, (*view.View).NodeView), c.Clock, c.Peers, c.WakeFully}
+	live := liveHandlers{job, c.Clock, c.Peers}
 	events := eventHandlers{ledger, c.Audit, c.Clock, c.Log, a}
 	alerts := alertHandlers{ledger, c.Clock}
 	channels := channelHandlers{newResource(ledger, findChannel, copyOf)}
@@ -219,6 +220,11 @@ func (a *API) routes() []route {
 			doc: "Lists the attempts that run on the machine."}),
 		bind(apitype.ListAllLeases, nodes.allLeases, route{where: fresh, role: fsm.RoleViewer, params: page,
 			doc: "Lists the attempts that run on all machines. A page has all attempts of its machines, so it may have more than limit."}),
+		bind(apitype.ListLive, live.list, route{where: fresh, role: fsm.RoleViewer, params: "node",
+			doc: "Asks all machines, or the one named by node, to measure their running tasks. Takes at most 2 s. The fence matches each item to its lease. " +
+				"If a machine is away or too old, its items say so in problem. Viewers get no folder."}),
+		bind(apitype.GetLive, live.ofShard, route{where: fresh, role: fsm.RoleViewer,
+			doc: "Like GET /v1/live, for one shard. The list is empty if the shard does not run."}),
 		bindBody(apitype.DrainNode, nodes.drain, route{where: commit, role: fsm.RoleOperator, body: maxBody, failing: true,
 			doc: "Gives the machine no new work and moves its work away."}),
 		bindBody(apitype.YieldNode, nodes.yield, route{where: commit, role: fsm.RoleOperator, body: maxBody, failing: true,

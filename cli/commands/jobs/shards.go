@@ -95,7 +95,7 @@ type shardGroup struct {
 const itemsInRow = 2
 
 // shardAnswer lists the shards of a job. The table combines equal shards into one row. JSON and YAML have one entry per shard.
-func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) (screen.Answer, error) {
+func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref, details *taskDetails) (screen.Answer, error) {
 	a := screen.Answer{Table: screen.NewTable("STAGE", "SHARDS", "STATE", "NODE", "ATTEMPT", "RENEWAL DUE", "CHECKPOINT", "PROGRESS")}
 	if c.Screen.Wide() {
 		a.Table.Head = append(a.Table.Head, "PIECE")
@@ -107,6 +107,9 @@ func shardAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref
 	byKey := map[string]*shardGroup{}
 	var items []apitype.ShardView
 	err := eachShard(ctx, c, job.ID, ref, "why", func(v apitype.ShardView) error {
+		if namesOneTask(ref) {
+			details.addTo(ctx, &a, job, &v)
+		}
 		if c.Screen.ForPrograms() || c.Screen.Format == "name" {
 			items = append(items, v)
 			a.Names = append(a.Names, fmt.Sprintf("%s/%s/%d", job.ID, v.Stage, v.Shard))
@@ -204,9 +207,9 @@ func shardRow(v apitype.ShardView) []any {
 		if v.RetrySeconds != nil {
 			words = "retry in " + duration.Short(*v.RetrySeconds)
 		}
-		return []any{state, "-", failures, "-", checkpointText(v), words + screen.Optional(": %s", v.Last)}
+		return []any{state, "-", failures, "-", checkpointText(v), words + screen.Optional(": %s", apitype.NameSignal(v.Last))}
 	case "failed":
-		return []any{state, node, failures, "", checkpointText(v), v.Last}
+		return []any{state, node, failures, "", checkpointText(v), apitype.NameSignal(v.Last)}
 	}
 	progress := cmp.Or(v.Progress, v.Why)
 	if v.Progress != "" && v.Why != "" {
@@ -248,7 +251,7 @@ func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answ
 		a.Empty = "No failed " + taskWord(c) + "s match. To list all: " + paste.Command("lanjobs ls --dead")
 	}
 	for _, g := range l.Items {
-		a.Table.Add(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, g.Error, deadItems(g), deadMachines(c, g), g.Retry)
+		a.Table.Add(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, apitype.NameSignal(g.Error), deadItems(g), deadMachines(c, g), g.Retry)
 		a.Names = append(a.Names, g.Target())
 	}
 	if isMixed {

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/jobwork/live"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -25,6 +26,7 @@ func showCommand() *command.Command {
 		Short: "show a job, or why it waits",
 		Long: `  lanjobs show score --why        what keeps it from running, and what would change it
   lanjobs show score --dead       its failed tasks, grouped by error, and how to retry them
+  lanjobs show score/main/3       a running task: its folder, process id, CPU time, memory and last output
   lanjobs show score/main/3,10-19 --attempts
   lanjobs show score -o csv       a table with the state and the answer of each item
   lanjobs show score --file       its job file, to submit it again: lanjobs show score --file > score.yaml`,
@@ -60,6 +62,8 @@ func runShow(ctx context.Context, c *command.Call) error {
 		checkName(ctx, c, ref.Job)
 		return showFile(ctx, c, apitype.GetJobSpec.At(ref.Job))
 	}
+	details := &taskDetails{call: c, asker: live.Asker{Call: c}}
+	defer details.sayNotes()
 	return c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (screen.Answer, error) {
 		job, ref, err := findJob(ctx, c, c.Args[0])
 		switch {
@@ -74,7 +78,7 @@ func runShow(ctx context.Context, c *command.Call) error {
 		case c.Flags.Bool("why"):
 			return whyAnswer(ctx, c, job, ref)
 		case c.Flags.Bool("shards"), ref.Stage != "":
-			return shardAnswer(ctx, c, job, ref)
+			return shardAnswer(ctx, c, job, ref, details)
 		}
 		return jobAnswer(c, job, resultsText(ctx, c, job)), nil
 	})
@@ -158,6 +162,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 			a.Fact("output", line)
 		}
 	}
+	addLimitFacts(&a, j)
 	for _, warning := range j.Warnings {
 		a.Fact("warning", screen.OneLine(warning))
 	}
@@ -262,7 +267,7 @@ func attemptAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, r
 	for i, v := range items {
 		name := fmt.Sprintf("%s/%d#%d", v.Stage, v.Shard, v.Attempt)
 		a.Add(string(job.ID)+"/"+name, fmt.Sprintf("%s/%d", v.Stage, v.Shard), v.Attempt, cmp.Or(v.NodeName, "-"), attemptState(v.State),
-			duration.Fine(v.Seconds), v.Fence, screen.YesNo(v.Counted), v.Reason, inputs[i])
+			duration.Fine(v.Seconds), v.Fence, screen.YesNo(v.Counted), apitype.NameSignal(v.Reason), inputs[i])
 		if v.Tail != "" && len(items) <= await.TailsShown {
 			a.Foot = append(a.Foot, await.TailLines(follow.Named(inputs[i], name), v.Tail)...)
 		}

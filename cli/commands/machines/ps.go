@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/live"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -23,6 +24,7 @@ func psCommand() *command.Command {
   lanjobs ps pc -o wide
 
 With --watch it stays on the screen, like top. ELAPSED counts from the moment when the machine got the task, so it includes downloads and setup.
+With -o wide, json or yaml, it asks the machines for each task's CPU time, its memory and the age of its last output. That takes at most 2 seconds.
 Programs that finished tasks have left running (leave_running) are not listed.
 To get a machine back for a while: lanjobs node yield NODE --for 2h`,
 		Takes:   command.TakesNode | command.TakesOutput | command.TakesWatch,
@@ -36,17 +38,26 @@ type workload struct {
 	node   *apitype.NodeView // nil for all machines
 	index  uint64
 	leases []apitype.LeaseView
+	isLive bool // the machines were asked to measure their tasks
 }
 
 func runPs(ctx context.Context, c *command.Call) error {
 	var w workload
+	asker := live.Asker{Call: c}
 	err := c.Screen.ShowOrWatch(ctx, func(ctx context.Context) (_ screen.Answer, err error) {
 		if len(c.Args) == 0 {
 			w, err = clusterWorkload(ctx, c)
 		} else {
 			w, err = namedWorkload(ctx, c, c.Args[0])
 		}
-		return w.answer(c), err
+		if err == nil && (c.Screen.Wide() || c.Screen.ForPrograms()) {
+			w.measure(ctx, &asker)
+		}
+		a := w.answer(c)
+		if err == nil {
+			asker.SayMissing(&a)
+		}
+		return a, err
 	})
 	isForPeople := !c.Screen.ForPrograms() && c.Screen.Format != "name"
 	if err == nil && isForPeople {
@@ -77,6 +88,20 @@ func machineWorkload(ctx context.Context, c *command.Call, n *apitype.NodeView) 
 	return workload{node: n, index: l.Index, leases: l.Items}, err
 }
 
+// measure adds to each task what its machine says about it now.
+func (w *workload) measure(ctx context.Context, asker *live.Asker) {
+	endpoint := apitype.ListLive
+	if w.node != nil {
+		endpoint = endpoint.Set("node", string(w.node.ID))
+	}
+	shards := make([]*apitype.ShardView, len(w.leases))
+	for i := range w.leases {
+		shards[i] = &w.leases[i].ShardView
+	}
+	asker.Fill(ctx, endpoint, shards)
+	w.isLive = true
+}
+
 func (w workload) answer(c *command.Call) screen.Answer {
 	a := screen.Answer{Value: screen.List("LeaseList", w.index, w.leases), Table: w.table(c), Empty: "No tasks are running."}
 	a.Names = task.Map(w.leases, func(l apitype.LeaseView) string { return fmt.Sprintf("%s/%s", l.Job, l.Ref()) })
@@ -97,9 +122,22 @@ func (w workload) table(c *command.Call) screen.Table {
 	if c.Screen.Wide() {
 		length = math.MaxInt
 	}
-	t := screen.NewTable("NODE", "JOB", "ID", "ITEM", "BY", "ELAPSED", "SHARD", "STATE", "ATTEMPT", "PROGRESS")
+	t := screen.NewTable("NODE", "JOB", "ID", "ITEM", "BY", "ELAPSED", "SHARD", "STATE", "ATTEMPT", "PROGRESS", "CPU USED", "MEMORY NOW", "LAST OUTPUT")
 	for _, r := range apitype.TaskRows(w.leases, length) {
-		t.Add(r.Node, r.JobName, r.Job, r.Item, r.By, r.Elapsed, cmp.Or(r.Shard, "-"), screen.State(r.State), r.Attempt, r.Progress)
+		if w.isLive && !c.Screen.OutTTY { // scripts count the columns, so the CPU time must not take the place of an empty one
+			r.Progress = cmp.Or(r.Progress, "-")
+		}
+		cpu, memory, outputAge := r.Live.Cells()
+		t.Add(r.Node, r.JobName, r.Job, r.Item, r.By, r.Elapsed, cmp.Or(r.Shard, "-"), screen.State(r.State), r.Attempt, r.Progress, cpu, memory, outputAge)
+	}
+	switch {
+	case !w.isLive:
+		t.Drop("CPU USED", "MEMORY NOW", "LAST OUTPUT")
+	case c.Screen.OutTTY: // the prose of PROGRESS reads best at the end
+		place := slices.Index(t.Head, "PROGRESS")
+		for range len(t.Head) - 1 - place {
+			t.MoveLast(place)
+		}
 	}
 	if !c.Screen.Wide() {
 		t.Drop("SHARD", "STATE", "ATTEMPT")

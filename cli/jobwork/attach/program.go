@@ -70,7 +70,7 @@ func failureOf(job *apitype.JobView, shard *apitype.ShardView, goos string) *exi
 		return &exit.Error{Code: Failed, Detail: fmt.Sprintf("%s %s %s%s.", job.Name, job.ID, job.State, screen.Optional(" (%s)", screen.OneLine(job.Reason)))}
 	}
 	last := &shard.History[len(shard.History)-1]
-	detail := exit.Sentence(fmt.Sprintf("%s %s failed on %s: %s", job.Name, job.ID, last.NodeName, screen.OneLine(last.Reason)))
+	detail := exit.Sentence(fmt.Sprintf("%s %s failed on %s: %s", job.Name, job.ID, last.NodeName, screen.OneLine(apitype.NameSignal(last.Reason))))
 	switch end := task.End(last.State); {
 	case last.ExitCode != nil && *last.ExitCode != 0 && !hasBadOutputFile(last):
 		return exitOf(*last.ExitCode, detail, goos)

@@ -134,7 +134,7 @@ func sayFailuresSoFar(ctx context.Context, c *command.Call, ids []task.JobID) {
 // failuresOf converts the failed shards of a job to facts for the reporter.
 func failuresOf(j *apitype.JobView, groups []apitype.DeadGroup, nodeStays bool) []report.Failure {
 	return task.Map(groups, func(group apitype.DeadGroup) report.Failure {
-		f := report.Failure{Items: task.Map(group.Items, showItem), Count: group.Count, Cause: screen.OneLine(group.Error), LastOutput: follow.LastLine(group.Tail)}
+		f := report.Failure{Items: task.Map(group.Items, showItem), Count: group.Count, Cause: screen.OneLine(apitype.NameSignal(group.Error)), LastOutput: follow.LastLine(group.Tail)}
 		if len(f.Items) == 0 {
 			f.Items = []string{fmt.Sprint("task ", group.Example)}
 		}

@@ -28,7 +28,7 @@ func sayFailedItems(ctx context.Context, c *command.Call, j *apitype.JobView) {
 		if len(j.Stages) > 1 {
 			stage = " in " + group.Stage
 		}
-		c.Report.Note("%sfailed%s: %s (%s)", exit.Indent, stage, namesOf(group), screen.OneLine(group.Error))
+		c.Report.Note("%sfailed%s: %s (%s)", exit.Indent, stage, namesOf(group), screen.OneLine(apitype.NameSignal(group.Error)))
 	}
 	if more := len(groups) - groupsShown; more > 0 {
 		c.Report.Note("%sand others, in %d more ways", exit.Indent, more)

@@ -66,7 +66,7 @@ func ReportFailure(ctx context.Context, c *command.Call, j *apitype.JobView, how
 		}
 		how = fmt.Sprintf("%d of %s failed", n.Failed, wording.Count(n.Total, unit))
 	}
-	c.Report.Note("%s%s%s.", text, screen.Optional(": %s", how), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
+	c.Report.Note("%s%s%s.", text, screen.Optional(": %s", apitype.NameSignal(how)), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
 	sayFailedItems(ctx, c, j)
 	switch {
 	case !nodeStays || j.State != task.JobFailed:

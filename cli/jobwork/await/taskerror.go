@@ -42,7 +42,7 @@ func ErrorSentence(j *apitype.JobView) string {
 		step = report.Typing(report.ReadLog, paste.Command("lanjobs logs %s", e.Ref()))
 	}
 	return fmt.Sprintf("%s failed on %s (%s)%s.%s",
-		failedWork(j), wording.FirstFew(e.Nodes, machinesNamed, ", "), screen.OneLine(e.Attempt.Reason), fate, screen.Optional(" %s", step.String()))
+		failedWork(j), wording.FirstFew(e.Nodes, machinesNamed, ", "), screen.OneLine(apitype.NameSignal(e.Attempt.Reason)), fate, screen.Optional(" %s", step.String()))
 }
 
 // failedWork returns what a person calls the task of j.Error.

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/termtext"
 )
 
@@ -147,7 +148,7 @@ func (n *news) event(e task.Event) {
 			for _, k := range ShardsOf(e) {
 				n.drop(endedOn(e, e.Shards, n.lost[k]))
 			}
-			x := noteOn(e, e.Shards, "failed: "+screen.OneLine(e.Reason))
+			x := noteOn(e, e.Shards, "failed: "+screen.OneLine(apitype.NameSignal(e.Reason)))
 			x.dead = true
 			n.notes = append(n.notes, x)
 		}
@@ -162,7 +163,7 @@ func (n *news) released(e task.Event) {
 	if e.End == task.EndUnstarted || n.faults.note(e) {
 		return
 	}
-	succeeded, l := e.To == task.ShardSucceeded.String(), lostLease{e.NodeName, screen.OneLine(e.Reason), e.End}
+	succeeded, l := e.To == task.ShardSucceeded.String(), lostLease{e.NodeName, screen.OneLine(apitype.NameSignal(e.Reason)), e.End}
 	if succeeded && e.ExitCode != 0 {
 		n.notes = append(n.notes, noteOn(e, e.Shards, "succeeded ("+l.reason+")"))
 	}

@@ -115,7 +115,7 @@ func (w *watcher) appendNew(keys, lines []string) error {
 }
 
 // volatileColumns lists the columns that change constantly. A change in them alone does not print the row again.
-var volatileColumns = []string{"AGE", "SEEN", "LOAD", "ELAPSED", "RENEWAL DUE"}
+var volatileColumns = []string{"AGE", "SEEN", "LOAD", "ELAPSED", "RENEWAL DUE", "CPU USED", "MEMORY NOW", "LAST OUTPUT"}
 
 // rowKeys returns a comparison key for each line of a command's output. With --watch, a line is printed again if its key changes.
 func (w *watcher) rowKeys(a Answer) []string {
@@ -163,11 +163,14 @@ func jsonKey(text json.RawMessage) string {
 	return fmt.Sprintf("%#v", v)
 }
 
+// volatileFields lists the JSON fields that change constantly, besides those that count seconds.
+var volatileFields = []string{"load", "index", "cluster_clock_ms", "live"}
+
 func dropVolatile(v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, e := range v {
-			if strings.HasSuffix(k, "_seconds") || k == "load" || k == "index" || k == "cluster_clock_ms" {
+			if strings.HasSuffix(k, "_seconds") || slices.Contains(volatileFields, k) {
 				delete(v, k)
 			}
 			dropVolatile(e)

@@ -1,9 +1,9 @@
 # The Makefile includes this file. README.md says what each benchmark measures.
 
 ##@ Benchmarks
-.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-unequal bench-cpu screenshots
+.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-cpu screenshots
 
-compare bench bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare bench bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
 	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
 
@@ -45,6 +45,9 @@ bench-sweep: build ## a numpy sweep with and without resources.cpu, beside GNU p
 
 bench-make: build ## 200 attached steps of make -j8, beside plain make and one list (Linux)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestMake$$'
+
+bench-ps: build ## ps -o wide for 500 running tasks on 20 nodes (Linux)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestPs$$' -timeout 20m
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h

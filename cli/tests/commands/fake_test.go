@@ -43,6 +43,7 @@ type fakeAPI struct {
 	queues    []apitype.QueueView
 	dead      []apitype.DeadGroup
 	leases    []apitype.LeaseView
+	facts     []apitype.LiveView
 	note      string          // the note in responses to submits
 	noChannel bool            // the response to the submit of a schedule says that the cluster has no channel
 	leader    bool            // if false, all requests except status fail with no_leader
@@ -116,6 +117,7 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 	})
 	f.on(apitype.RemoveNode, f.findNode, func(n *apitype.NodeView, _ *http.Request) apitype.NodeView { n.State = "left"; return *n })
 	f.serveNodeActions()
+	f.serveLive()
 	f.HandleRaw(apitype.ListEvents.Request, f.listEvents)
 	f.Reply(apitype.CreateToken, f.makeToken)
 	f.Reply(apitype.ListTokens, func(*http.Request) apitype.List[apitype.TokenView] {

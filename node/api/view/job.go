@@ -68,6 +68,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out.Ahead, out.Beside = queuePosition(v.State, j)
 	out.Followers = v.allFollowers(j)
 	addRunTimes(&out, j)
+	addOverruns(&out, j)
 	v.addRepeats(&out, j)
 	out.Machines, out.Speedup = v.sharesOf(j, out.Shards.Succeeded), v.speedupOf(j)
 	out.MoveHint, out.Faults = v.Why().MoveHint(j), v.Why().MachineFailures(j)

@@ -58,21 +58,32 @@ func suggestTimeout(p99 task.Millis) float64 {
 	return float64((int64(want)/day + 1) * day)
 }
 
-// addRunTimes adds the run times of a job's shards to its view.
+// addRunTimes adds the run times of a job's shards to its view. It suggests no timeout that some task may exceed.
 func addRunTimes(out *apitype.JobView, j *fsm.Job) {
 	var all []task.Millis
 	var slowest float64
+	var longestCut task.Millis
+	isInDoubt := false
 	for i := range j.Stages {
 		times := runTimes(&j.Stages[i], maxSample)
+		hidden := hiddenWorkOf(&j.Stages[i])
+		all = append(all, times...)
+		longestCut = max(longestCut, hidden.longestCut)
 		st := &out.Stages[i]
+		st.TimedOut = hidden.timedOut
 		st.P50Seconds, st.P99Seconds, st.SuggestedTimeout = spread(times)
-		if st.SuggestedTimeout != nil {
+		switch {
+		case st.SuggestedTimeout == nil:
+		case hidden.refutes(*st.SuggestedTimeout):
+			st.SuggestedTimeout = nil
+			isInDoubt = true
+		default:
 			slowest = max(slowest, *st.SuggestedTimeout)
 		}
-		all = append(all, times...)
 	}
 	out.P50Seconds, out.P99Seconds, _ = spread(all)
-	if len(all) > 0 {
+	// The job's timeout is for all stages, also for one in which every task has timed out.
+	if !isInDoubt && slowest > longestCut.Seconds() {
 		out.SuggestedTimeout = &slowest
 	}
 }

@@ -168,6 +168,10 @@ type StageView struct {
 	P50Seconds       *float64 `json:"p50_seconds,omitempty"`
 	P99Seconds       *float64 `json:"p99_seconds,omitempty"`
 	SuggestedTimeout *float64 `json:"suggested_timeout_seconds,omitempty"`
+	// TimedOut counts the shards that have failed or wait because their last attempt timed out. It and MemoryOverrun are set only when a
+	// single job is requested.
+	TimedOut      int          `json:"timed_out,omitempty"`
+	MemoryOverrun *OverrunView `json:"memory_overrun,omitempty"`
 	// StartedOver names the work that has started over in the stage's workdir after an interruption, and RanAgain the work that has run
 	// again there after a failure. Each has up to 1,000 names, and is set only when a single job is requested.
 	StartedOver []string `json:"started_over,omitempty"`
@@ -210,6 +214,8 @@ type ShardView struct {
 	// With items=1, a batch lists all its items, and a shard of a table names the cells of its rows.
 	ItemList []string `json:"item_list,omitempty"`
 	Columns  []string `json:"columns,omitempty"`
+	// Live is set by lanjobs ps and lanjobs show. The API has it in routes of its own, because they ask machines.
+	Live *LiveView `json:"live,omitempty"`
 }
 
 // BatchView describes a shard that works through several items, or through its range with lanjobs task next.

@@ -67,7 +67,8 @@ type TaskRow struct {
 	Attempt  string
 	By       string
 	Elapsed  string
-	Progress string // also why the task makes none
+	Progress string    // also why the task makes none
+	Live     *LiveView // may be nil
 }
 
 // TaskRows returns a row for each task, with items of at most maxItem characters. The queued tasks of a job on a machine share one row.
@@ -99,7 +100,7 @@ func TaskRows(leases []LeaseView, maxItem int) (rows []TaskRow) {
 
 func (l *LeaseView) row(maxItem int) TaskRow {
 	row := TaskRow{Node: l.NodeName, Job: l.Job, JobName: l.JobName, Shard: l.Ref(), Item: cmp.Or(l.Subject(maxItem), l.Ref()), State: l.State,
-		Attempt: strconv.Itoa(l.Attempt), By: l.submitter(), Elapsed: "-"}
+		Attempt: strconv.Itoa(l.Attempt), By: l.submitter(), Elapsed: "-", Live: l.Live}
 	if l.ElapsedSeconds != nil {
 		row.Elapsed = duration.Long(*l.ElapsedSeconds)
 	}
@@ -107,6 +108,9 @@ func (l *LeaseView) row(maxItem int) TaskRow {
 	if l.FrozenSeconds != nil {
 		row.State = "frozen"
 		why = cmp.Or(why, "is frozen")
+	}
+	if why == "" && l.Progress == "" && l.Live != nil { // otherwise it would look like a task that hangs
+		why = l.Live.PhaseText()
 	}
 	if why == l.Progress { // as while the task waits for disk space
 		why = ""

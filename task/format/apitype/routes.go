@@ -115,6 +115,12 @@ var (
 	RunDoctor   = route[DoctorBody, List[*DoctorView]]("POST /v1/doctor")
 )
 
+// What machines measure of their running tasks, when they are asked.
+var (
+	ListLive = route[None, List[LiveView]]("GET /v1/live")
+	GetLive  = route[None, List[LiveView]]("GET /v1/jobs/{ref}/shards/{stage}/{n}/live")
+)
+
 // The whole cluster.
 var (
 	GetStatus         = route[None, ClusterView]("GET /v1/status")

@@ -32,7 +32,7 @@ func list(context.Context) (out []proc, err error) {
 		s := (*windows.SYSTEM_PROCESS_INFORMATION)(at)
 		if s.UniqueProcessID > systemPid && s.NumberOfThreads > 0 {
 			out = append(out, proc{id: id{int(s.UniqueProcessID), uint64(s.CreateTime)}, parent: int(s.InheritedFromUniqueProcessID),
-				names: []string{s.ImageName.String()}, used: time.Duration(s.UserTime+s.KernelTime) * 100})
+				names: []string{s.ImageName.String()}, used: time.Duration(s.UserTime+s.KernelTime) * 100, resident: int64(s.WorkingSetSize)})
 		}
 		if s.NextEntryOffset == 0 {
 			return out, nil

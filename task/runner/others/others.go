@@ -16,6 +16,8 @@ type proc struct {
 	names  []string      // empty if the process has ended
 	used   time.Duration // its CPU time; if rollsUp, with that of the children that it has waited for
 	origin origin
+
+	resident int64 // its memory in bytes; set only on Windows
 }
 
 type id struct {

@@ -1,0 +1,152 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/jobwork/live"
+	"lanjobs/cli/terminal/screen"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/duration"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// taskDetails is what lanjobs show JOB/STAGE/N says below the row of one task.
+type taskDetails struct {
+	call  *command.Call
+	asker live.Asker
+	notes []string // the lines that go to standard error, after the table
+}
+
+// namesOneTask reports whether a reference has the form JOB/STAGE/N.
+func namesOneTask(ref task.Ref) bool {
+	return len(ref.Shards) == 1 && ref.Shards[0].First == ref.Shards[0].Last
+}
+
+// areWanted reports whether the details would be shown, so that the task's machine is worth asking. A log of changes would get them
+// anew in each round.
+func (d *taskDetails) areWanted() bool {
+	s := d.call.Screen
+	switch {
+	case s.ForPrograms():
+		return true
+	case s.Format == "name":
+		return false
+	}
+	return s.OutTTY || !s.Quiet && !s.Watching
+}
+
+// addTo adds the details of a task to an answer, and its live facts to the task itself. A script reads a heading and one row from
+// standard output, so it gets the lines as notes.
+func (d *taskDetails) addTo(ctx context.Context, a *screen.Answer, job *apitype.JobView, v *apitype.ShardView) {
+	if !d.areWanted() {
+		return
+	}
+	isRunning := v.LeaseSeconds != nil
+	if isRunning {
+		d.asker.Fill(ctx, apitype.GetLive.At(job.ID, v.Stage, v.Shard), []*apitype.ShardView{v})
+		defer d.asker.SayMissing(a)
+	}
+	var lines []string
+	switch {
+	case d.call.Screen.ForPrograms():
+		return
+	case isRunning:
+		lines = slices.Concat(liveFacts(v), runningSteps(job, v))
+	case v.State == task.ShardFailed.String() && strings.HasPrefix(v.Last, task.Outcome{End: task.EndTimeout}.String()):
+		lines = []string{"if it needs longer: " + moreTime(job, taskRef(job, v), stageOf(job, v.Stage))}
+	default:
+		return
+	}
+	if d.call.Screen.OutTTY {
+		a.Foot = slices.Concat(a.Foot, []string{""}, lines)
+	} else {
+		d.notes = lines
+	}
+}
+
+// sayNotes prints the details that were kept out of standard output.
+func (d *taskDetails) sayNotes() {
+	for _, line := range d.notes {
+		d.call.Report.Note("%s", line)
+	}
+}
+
+// liveFacts returns a line for each thing that is known of a running task.
+func liveFacts(v *apitype.ShardView) []string {
+	l := cmp.Or(v.Live, &apitype.LiveView{})
+	cpu, _, _ := l.Cells()
+	var facts screen.Answer
+	facts.Fact("item", v.Item)
+	facts.Fact("state", l.PhaseText())
+	facts.Fact("folder", l.Folder)
+	facts.Fact("process", screen.Optional("%d", l.Pid))
+	facts.Fact("CPU time", cpu)
+	facts.Fact("memory", l.MemoryText())
+	facts.Fact("output", l.OutputText())
+	return facts.Head
+}
+
+// runningSteps says what a person can do about a running task.
+func runningSteps(job *apitype.JobView, v *apitype.ShardView) []string {
+	ref := taskRef(job, v)
+	steps := []string{"look inside: " + paste.Command("lanjobs exec %s -- ls -l", ref) + " · stop it: " + paste.Command("lanjobs cancel %s", ref)}
+	stage := stageOf(job, v.Stage)
+	if stage.TimeoutSeconds == 0 {
+		return steps
+	}
+	limit := "its timeout is " + duration.Exact(stage.TimeoutSeconds)
+	if v.Live != nil && v.Live.TimeoutLeftSeconds != nil {
+		limit += ", and about " + duration.Long(*v.Live.TimeoutLeftSeconds) + " is left"
+	}
+	return append(steps, limit+" · more time: "+moreTime(job, ref, stage))
+}
+
+func taskRef(job *apitype.JobView, v *apitype.ShardView) string {
+	return string(job.ID) + "/" + v.Ref()
+}
+
+// stageOf returns the stage of a job that has a name, or the zero value.
+func stageOf(job *apitype.JobView, name string) apitype.StageView {
+	for _, st := range job.Stages {
+		if st.Name == name {
+			return st
+		}
+	}
+	return apitype.StageView{}
+}
+
+// moreTime returns the command that doubles the timeout of a stage. target is the job, or some of its tasks.
+func moreTime(job *apitype.JobView, target string, st apitype.StageView) string {
+	key := "timeout"
+	if len(job.Stages) > 1 { // the plain key would change every stage
+		key = "stages." + st.Name + ".timeout"
+	}
+	doubled := duration.Format(task.Millis(2 * st.TimeoutSeconds * float64(task.Second)))
+	return paste.Command("lanjobs retry %s --update --set %s", target, key+"="+doubled)
+}
+
+// addLimitFacts says for each stage of a job which tasks were too large for its memory or its timeout.
+func addLimitFacts(a *screen.Answer, j *apitype.JobView) {
+	for _, st := range j.Stages {
+		if o := st.MemoryOverrun; o != nil {
+			name := follow.Named(follow.ShortItem(o.Item), fmt.Sprintf("%s/%d", st.Name, o.Shard))
+			a.Fact("memory", name+" was measured at "+o.Text())
+		}
+		if st.TimedOut == 0 || st.TimeoutSeconds == 0 {
+			continue
+		}
+		tasks := wording.Count(st.TimedOut, "task")
+		if len(j.Stages) > 1 {
+			tasks += " of " + st.Name
+		}
+		a.Fact("timeout", tasks+" timed out. If the work needs longer: "+moreTime(j, string(j.ID), st))
+	}
+}

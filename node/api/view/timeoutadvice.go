@@ -1,0 +1,62 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+// hiddenWork is what the run times of a stage's successful attempts leave out. It can make a suggested timeout too short.
+type hiddenWork struct {
+	hasResumed bool        // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
+	longestCut task.Millis // the longest attempt that a timeout has stopped
+	timedOut   int         // the shards that have failed or wait because their last attempt timed out
+}
+
+// hiddenWorkOf reads every shard of a stage, because a sample would miss the one slow item.
+func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
+	if st.State == task.StageWaiting {
+		return w
+	}
+	for k := range st.Len() {
+		sh := st.At(k)
+		history := sh.History()
+		if len(history) == 0 {
+			continue
+		}
+		w.hasResumed = w.hasResumed || mayHaveResumed(sh)
+		for i := range history {
+			if a := &history[i]; a.Outcome.End == task.EndTimeout {
+				w.longestCut = max(w.longestCut, cmp.Or(a.Outcome.RunMillis, a.Ended.Sub(a.Granted)))
+			}
+		}
+		isUnfinished := sh.State == task.ShardFailed || sh.State == task.ShardPending
+		if isUnfinished && history[len(history)-1].Outcome.End == task.EndTimeout {
+			w.timedOut++
+		}
+	}
+	return w
+}
+
+// mayHaveResumed reports whether a shard has succeeded with a checkpoint, after an earlier attempt that had not finished. The ledger keeps
+// only the last checkpoint, so it does not tell which attempt has made the first.
+func mayHaveResumed(sh *fsm.Shard) bool {
+	if sh.State != task.ShardSucceeded || sh.Checkpoint() == nil {
+		return false
+	}
+	for _, a := range slices.Backward(sh.History()) {
+		if a.Fence == sh.Fence || a.Outcome.End.GivenBack() {
+			continue
+		}
+		hadSucceeded := a.Outcome.End == task.EndExited && a.Outcome.ExitCode == 0 // a retry then starts from the beginning
+		return !hadSucceeded
+	}
+	return false
+}
+
+// refutes reports whether a timeout of so many seconds may be too short for the stage.
+func (w hiddenWork) refutes(seconds float64) bool {
+	return w.hasResumed || w.longestCut.Seconds() >= seconds
+}

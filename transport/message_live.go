@@ -1,0 +1,15 @@
+package transport
+
+import "lanjobs/task"
+
+// MethodLive asks a member to measure some of its attempts. It needs LiveFacts.
+const MethodLive Method = "live"
+
+// LiveFacts is the feature of MethodLive. Only the machine that is asked must have it.
+var LiveFacts = task.Feature{Level: 13}
+
+// LiveRequest is the request of MethodLive.
+type LiveRequest struct{ Fences []task.Fence }
+
+// LiveReply has those of the attempts that the machine knows.
+type LiveReply struct{ Attempts []task.Live }
