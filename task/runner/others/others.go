@@ -17,6 +17,8 @@ type proc struct {
 	used   time.Duration // its CPU time; if rollsUp, with that of the children that it has waited for
 	origin origin
 
+	// These two are for Measure.
+	session  int   // set only on Unix
 	resident int64 // its memory in bytes; set only on Windows
 }
 

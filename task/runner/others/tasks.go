@@ -21,7 +21,7 @@ type Tasks struct {
 
 // Measure returns what the processes of each task use now. It lists the processes of the machine once. A task without any is left out.
 func Measure(ctx context.Context, tasks Tasks) (map[task.ExecutionID]process.Use, error) {
-	procs, err := list(ctx)
+	procs, err := listFamilies(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (t Tasks) claim(p proc) task.ExecutionID {
 	if x := t.Containers[p.parent]; x != "" {
 		return x
 	}
-	if x := t.Commands[sessionOf(p.pid)]; x != "" {
+	if x := t.Commands[p.session]; x != "" {
 		return x
 	}
 	if !slices.Contains(t.Guards, p.parent) {

@@ -2,6 +2,7 @@ package others
 
 import (
 	"context"
+	"time"
 
 	gopsutil "github.com/shirou/gopsutil/v4/process"
 
@@ -11,9 +12,11 @@ import (
 // useOf lacks the CPU time of the processes that have ended.
 func useOf(ctx context.Context, procs []proc) (use process.Use) {
 	for _, p := range procs {
-		use.CPU += p.used
-		memory, err := (&gopsutil.Process{Pid: int32(p.pid)}).MemoryInfoWithContext(ctx)
-		if err == nil {
+		asked := &gopsutil.Process{Pid: int32(p.pid)}
+		if times, err := asked.TimesWithContext(ctx); err == nil {
+			use.CPU += time.Duration((times.User + times.System) * float64(time.Second))
+		}
+		if memory, err := asked.MemoryInfoWithContext(ctx); err == nil {
 			use.Memory += int64(memory.RSS)
 		}
 	}

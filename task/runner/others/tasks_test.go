@@ -8,7 +8,7 @@ import (
 )
 
 func TestEachProcessCountsForItsOwnTask(t *testing.T) {
-	const unused = 1 << 30 // no system has such pids, so none of them has a session or an environment
+	const unused = 1 << 30 // no system has such pids, so none of them has an environment
 	child := func(pid, parent int, start uint64) proc {
 		return proc{id: id{unused + pid, start}, parent: unused + parent}
 	}

@@ -3,19 +3,16 @@
 package others
 
 import (
-	"golang.org/x/sys/unix"
+	"context"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/process"
 )
 
-// sessionOf returns the id of a process's session, or -1 if the process has ended.
-func sessionOf(pid int) int {
-	session, err := unix.Getsid(pid)
-	if err != nil {
-		return -1
-	}
-	return session
+// listFamilies returns how all processes are related. It is several times as fast as list, because it reads neither names nor times.
+func listFamilies(context.Context) ([]proc, error) {
+	all, err := process.List()
+	return task.Map(all, func(p process.Info) proc { return proc{id: id{p.PID, p.Start}, parent: p.PPID, session: p.SID} }), err
 }
 
 // markOf returns the task whose environment a process has, or "".

@@ -7,8 +7,8 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// sessionOf finds no task: all processes of a login share one session.
-func sessionOf(int) int { return -1 }
+// listFamilies returns how all processes are related. The same call of the kernel tells what they use.
+func listFamilies(ctx context.Context) ([]proc, error) { return list(ctx) }
 
 // markOf finds no task: the guard adopts no process on Windows.
 func markOf(int, string) task.ExecutionID { return "" }
