@@ -116,6 +116,8 @@ func TestMissingFactsAreANoteAndCostAtMostTwoSeconds(t *testing.T) {
 		for _, line := range []string{"ps -o wide", "ps -o json", "show transcode/segments/9"} {
 			synctest.Test(t, func(t *testing.T) {
 				b := measured(t)
+				b.w.Screen.ErrTTY = true
+				b.w.Screen.Size = func() (int, int) { return 300, 50 }
 				b.api.Refuse = func(r *http.Request) error {
 					if !isLive(r) {
 						return nil
