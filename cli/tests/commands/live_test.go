@@ -108,7 +108,9 @@ func TestMissingFactsAreANoteAndCostAtMostTwoSeconds(t *testing.T) {
 		"the cluster needs a newer lanjobs": func(*fakeMachine, *http.Request) error {
 			return task.NewProblem(task.ErrNotFound, `the API has no endpoint "/v1/live"`, "")
 		},
-		"the cluster does not answer": func(_ *fakeMachine, r *http.Request) error {
+		"the cluster does not answer": func(b *fakeMachine, r *http.Request) error {
+			b.api.Unlock() // Refuse runs under this lock, and other requests must not wait for it
+			defer b.api.Lock()
 			<-r.Context().Done()
 			return r.Context().Err()
 		},
