@@ -39,8 +39,7 @@ func findExecTarget(ctx context.Context, c *command.Call, text string) (*apitype
 		hint := "Its attempts: " + paste.Command("lanjobs show %s --attempts", taskRef(job, target))
 		return nil, &exit.Error{Code: exit.Bad, Detail: detail, Hint: hint}
 	}
-	isNamed := len(ref.Shards) == 1 && ref.Shards[0].First == ref.Shards[0].Last
-	if !isNamed {
+	if !namesOneTask(ref) {
 		c.Report.Note("lanjobs: in %s %s", job.Name, describeTask(job, target))
 	}
 	return target, nil

@@ -31,7 +31,7 @@ func namesOneTask(ref task.Ref) bool {
 }
 
 // areWanted reports whether the details would be shown, so that the task's machine is worth asking. A log of changes would get them
-// anew in each round.
+// again in each round.
 func (d *taskDetails) areWanted() bool {
 	s := d.call.Screen
 	switch {
@@ -107,10 +107,6 @@ func runningSteps(job *apitype.JobView, v *apitype.ShardView) []string {
 		limit += ", and about " + duration.Long(*v.Live.TimeoutLeftSeconds) + " is left"
 	}
 	return append(steps, limit+" · more time: "+moreTime(job, ref, stage))
-}
-
-func taskRef(job *apitype.JobView, v *apitype.ShardView) string {
-	return string(job.ID) + "/" + v.Ref()
 }
 
 // stageOf returns the stage of a job that has a name, or the zero value.
