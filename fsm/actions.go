@@ -152,6 +152,17 @@ type CancelJob struct {
 	Reason    string
 	By        string
 	RequestID task.RequestID
+
+	// Automatic is true if a command has cancelled the job without being asked to. Its tasks then keep no files. Level 13.
+	Automatic bool `wire:"later"`
+}
+
+// Needs returns what the command needs of all members.
+func (c *CancelJob) Needs() task.Feature {
+	if c.Automatic {
+		return task.CancelledFiles
+	}
+	return task.Feature{}
 }
 
 // apply cancels the pending shards and marks the running ones to be stopped. A second cancel also stops the job's cleanup stages.
@@ -171,11 +182,12 @@ func (c *CancelJob) apply(s *State) Result {
 	reason, by := clipText(c.Reason), clipText(c.By)
 	if onlyClosing {
 		e.j.CancelGrace = clampDuration(c.Grace)
+		e.setKeepsFiles(!c.Automatic)
 		e.emit(task.EventJobCancel, task.Event{Reason: reason, By: by})
 		e.stopCleanup()
 		return Result{Job: j.ID}
 	}
-	e.cancel(task.EventJobCancel, reason, by, clampDuration(c.Grace))
+	e.cancel(cancellation{kind: task.EventJobCancel, reason: reason, by: by, grace: clampDuration(c.Grace), keepsFiles: !c.Automatic})
 	return Result{Job: j.ID}
 }
 
@@ -220,30 +232,45 @@ func (c *ExpireJob) apply(s *State) Result {
 		reason = cancelDeadline(j.Spec.Deadline)
 	}
 	e.j.Expired = true
-	e.cancel(task.EventJobExpire, reason, "", 0)
+	e.cancel(cancellation{kind: task.EventJobExpire, reason: reason, keepsFiles: true})
 	return Result{Job: j.ID}
 }
 
 // namingWhoCancelled is the level from which the ledger stores Job.CancelledBy.
 var namingWhoCancelled = task.Feature{Level: 12}
 
+// cancellation says why and how a job is stopped.
+type cancellation struct {
+	kind       task.EventKind
+	reason     string
+	by         string
+	grace      task.Millis
+	keepsFiles bool
+}
+
 // cancel stops the job's work. Its cleanup stages go on, if sparesCleanup says so.
-func (e jobEdit) cancel(kind task.EventKind, reason, by string, grace task.Millis) {
+func (e jobEdit) cancel(c cancellation) {
 	j := e.j
 	j.Cancelling = true
-	j.CancelGrace = grace
-	j.CancelReason = reason
+	j.CancelGrace = c.grace
+	j.CancelReason = c.reason
 	if e.s.Nodes.allHave(namingWhoCancelled) {
-		j.CancelledBy = by
+		j.CancelledBy = c.by
 	}
+	e.setKeepsFiles(c.keepsFiles)
 	e.noteStop()
-	e.emit(kind, task.Event{Reason: reason, By: by})
+	e.emit(c.kind, task.Event{Reason: c.reason, By: c.by})
 	j.Closing = e.sparesCleanup()
 	if j.Closing {
 		j.Paused, j.StartedUptime = false, e.s.Uptime
 		e.s.Jobs.watch(j)
 	}
 	e.stop()
+}
+
+func (e jobEdit) setKeepsFiles(keeps bool) {
+	mayHaveFiles := e.j.Spec.HasResults() || e.j.Spec.IsLauncher() // a launcher passes it on to its children
+	e.j.KeepsFiles = keeps && mayHaveFiles && e.s.Nodes.allHave(task.CancelledFiles)
 }
 
 // stopCleanup stops the cleanup stages of a job that is already being cancelled.

@@ -112,7 +112,8 @@ func (s *State) PublicName() string {
 // jobEnded updates the list of job names whose most recent run has failed. It ignores cancelled jobs.
 func (a *Alerts) jobEnded(j *Job, uptime task.Millis) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
-	if j.State == task.JobCancelled || !failed && len(a.Failing) == 0 {
+	wasCancelled := j.State == task.JobCancelled || j.FailedOnlyByCancel() // that is no failure, and has fixed none
+	if wasCancelled || !failed && len(a.Failing) == 0 {
 		return
 	}
 	i := slices.IndexFunc(a.Failing, func(f FailedJob) bool { return f.Name == j.Spec.Name })

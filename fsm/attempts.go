@@ -63,6 +63,9 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	e.noteDeleted(r.Deleted)
 	e.addFailure(o)
 	e.addUsage(r.Usage, o)
+	if r.FilesFollow {
+		e.expectFiles()
+	}
 	e.endAttempt(o, &produced{outputs, r.Printed, r.Changed, r.NotBegun})
 	return nil
 }
@@ -181,6 +184,8 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 		}
 		e.noteDoubt(o)
 		e.succeed(made.outputs)
+	} else if e.sh.WasCancelled() {
+		e = e.failCancelled(o, made.printed)
 	} else if mustNotStartAgain {
 		e = e.failBegun(o, made.printed)
 	} else if changed := e.changedItems(made.changed); len(changed) > 0 {
@@ -230,6 +235,8 @@ func (e shardEdit) succeed(outputs []task.KV) {
 			x.endAttempt()
 			x.dropCheckpoint()
 			x.Failed = nil
+			x.Cancel = nil
+			x.Coming = nil
 			x.Reports = mergeFiles(done.Reports, x.Reports)
 			if x.Saved != nil || done.Results != nil {
 				x.Results, x.Saved = mergeFiles(done.Results, x.Saved, x.Results), nil
@@ -391,6 +398,8 @@ func (x *Extra) endAttempt() {
 func (e shardEdit) failureReason(o task.Outcome, v task.Verdict) string {
 	pin := e.j.PinnedTo(e.i, e.k)
 	switch {
+	case e.sh.WasCancelled():
+		return task.CancelledBy(e.sh.Cancel().By)
 	case e.sh.ChangedByBatch():
 		return changedReason
 	case e.s.Nodes.gone(pin):

@@ -226,6 +226,8 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 		return "the shard's fence was never issued"
 	case sh.Fence != 0 && (sh.Node < 0 || int(sh.Node) >= len(s.Nodes.list)):
 		return "the shard's node does not exist"
+	case sh.WasCancelled() && (sh.State == task.ShardPending || sh.State == task.ShardSucceeded):
+		return "the shard is marked as cancelled, but it may start or has succeeded"
 	case !sh.State.Leased():
 		if sh.Due != 0 && !(open && sh.State == task.ShardPending) {
 			return "the shard has a deadline, but neither a lease nor a retry delay"
@@ -305,6 +307,7 @@ func (c *checker) index() error {
 			same("delayed retries of job "+string(j.ID), st.Waits, other.Waits)
 			same("lost items of job "+string(j.ID), st.lostItems, other.lostItems)
 			same("excused items of job "+string(j.ID), st.lostExcused, other.lostExcused)
+			same("cancelled work of job "+string(j.ID), st.cancelled, other.cancelled)
 			same("restarted shards of job "+string(j.ID), st.restarts, other.restarts)
 			same("results of job "+string(j.ID), st.results.equal(&other.results), true)
 			for k := 0; st.State == task.StageOpen && k < st.Len(); k++ {

@@ -196,6 +196,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.lostLeases()
 	later.hurried()
 	later.exec()
+	later.cancelledTasks()
 	later.startsOnce()
 	later.obstacles()
 	later.scripts()

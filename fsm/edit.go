@@ -118,6 +118,9 @@ func (e shardEdit) move(to task.ShardState) {
 // the two calls, nor whether a pending one is touched.
 func (e shardEdit) count(by int32) {
 	e.st.Counts[e.sh.State] += by
+	if e.sh.State == task.ShardFailed && e.sh.WasCancelled() {
+		e.countCancelled(int64(by))
+	}
 	switch state := e.sh.State; {
 	case state == task.ShardFailed || state == task.ShardCancelled:
 		r, _ := e.j.RangeOf(e.i, e.k)
@@ -256,6 +259,7 @@ func (e stageEdit) index() {
 	e.st.lostItems = 0
 	e.st.lostExcused = 0
 	e.st.restarts = 0
+	e.st.cancelled = cancelledWork{}
 	if e.st.State != task.StageWaiting {
 		e.j.measure(e.i)
 	}

@@ -113,6 +113,8 @@ var commands = [...]Command{
 	54: &Deliver{},
 	55: &NoteCheckpointFile{},
 	56: &NoteObstacle{},
+	57: &CancelShards{},
+	58: &KeepFiles{},
 }
 
 // numbers maps each command type to its index in commands.

@@ -48,7 +48,7 @@ func (e shardEdit) addFailure(o task.Outcome) {
 		e.endStreak()
 	}
 	blame := e.spec.Retry.Blame(o)
-	if blame == task.BlameNone || o.End.Interrupted() || !e.s.Nodes.allHave(task.MachineFailures) {
+	if blame == task.BlameNone || o.End.Interrupted() || e.sh.WasCancelled() || !e.s.Nodes.allHave(task.MachineFailures) {
 		return
 	}
 	node := e.node().Info.ID

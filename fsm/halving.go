@@ -151,6 +151,6 @@ func (j *Job) NearlyAllFail(stage int) bool {
 		}
 	}
 	items := j.Tally(stage, 0)
-	failed := max(failedInSample, items.In[task.ShardFailed])
+	failed := max(failedInSample, items.In[task.ShardFailed]-st.cancelled.items)
 	return failed > failuresToSuccess*(items.In[task.ShardSucceeded]+undecided)
 }

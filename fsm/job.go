@@ -29,6 +29,7 @@ type Job struct {
 	CancelGrace                  task.Millis
 	CancelReason                 string
 	CancelledBy                  string      // as in By; empty if the cluster itself has stopped the job; level 12
+	KeepsFiles                   bool        // the latest cancel or time limit lets the stopped tasks keep their files; level 13
 	Closing                      bool        // true while a cancelled job still runs its cleanup stages
 	Expired                      bool        // true if the job was stopped by its start_within or deadline limit
 	Paused                       bool        // a paused job starts no new shards
@@ -91,6 +92,7 @@ type Stage struct {
 	lostItems   int64 // the lengths of the ranges of the failed and cancelled shards
 	lostExcused int64 // how many items of those shards have an excuse
 	restarts    int32 // number of pending shards of which an attempt has started
+	cancelled   cancelledWork
 }
 
 // Shard is the record of one shard, kept small: there may be a million.
@@ -127,7 +129,7 @@ type Extra struct {
 	Results      []task.File   // result files from the end of the attempt; after a success, also those saved while it ran
 	Keepers      []task.NodeID // the machines that stored the shard's latest result files
 
-	Failed     []task.File     `wire:"later"` // the files that matched the results when the shard's task last failed, sorted by name
+	Failed     []task.File     `wire:"later"` // the files of the shard's last failure, and of cancelled attempts after it, sorted by name
 	LeftOut    []task.Omission `wire:"later"` // what the patterns left out of Results
 	Pace       *Pace           `wire:"later"` // of the current attempt
 	Taken      *Taken          `wire:"later"` // set while the current attempt takes its items one by one
@@ -153,6 +155,9 @@ type Extra struct {
 	FailedBatch *task.ShardRange `wire:"later"` // see Shard.FailedBatch
 
 	Earlier *EarlierCheckpoint `wire:"later"` // nil unless Checkpoint is the save at a stop
+
+	Cancel *Cancel      `wire:"later"` // see Shard.Cancel
+	Coming *ComingFiles `wire:"later"` // nil unless the files of a cancelled attempt have yet to arrive
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

@@ -37,6 +37,7 @@ func (e stageEdit) setAside(inputs []string) {
 		if !isBatch {
 			r = task.ShardRange{Start: int64(k), End: int64(k) + 1}
 		}
+		e.shard(k).dropComing() // their machine knows the shard only by its old number
 		kept = append(kept, KeptShard{Number: k, Inputs: inputs[r.Start:r.End], Shard: *e.st.At(k)})
 	}
 	e.dropShards()

@@ -67,9 +67,16 @@ func (s *State) addChild(parent task.Parent, child task.JobID) *task.Problem {
 // cancelChildren cancels the unfinished children of a launcher, except those of one attempt.
 func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	var children []*Job = s.Jobs.Children(launcher)
+	c := cancellation{kind: task.EventJobCancel, reason: cancelWithRun(launcher.ID), by: launcher.CancelledBy, grace: launcher.CancelGrace}
+	c.keepsFiles = launcher.Cancelling && launcher.KeepsFiles
+	if mark := launcher.Shard(0, 0).Cancel(); mark != nil && !launcher.Cancelling {
+		c.by = mark.By
+		c.grace = mark.Grace
+		c.keepsFiles = true
+	}
 	for _, j := range children {
 		if !j.State.Final() && !j.Cancelling && j.Spec.Parent.Fence != except {
-			s.edit(j.Seq).cancel(task.EventJobCancel, cancelWithRun(launcher.ID), launcher.CancelledBy, launcher.CancelGrace)
+			s.edit(j.Seq).cancel(c)
 			s.Schedules.changes++ // the leader then tells the workers
 		}
 	}

@@ -125,6 +125,9 @@ func (s *State) NeededLevel() int {
 		if j.CancelledBy != "" {
 			level = max(level, namingWhoCancelled.Level)
 		}
+		if level < task.CancellingTasks.Level && j.storesCancels() {
+			level = task.CancellingTasks.Level
+		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}

@@ -77,6 +77,12 @@ func (x *Extra) weight() int64 {
 	if x.Range != nil {
 		n += rangeWeight
 	}
+	if x.Cancel != nil {
+		n += cancelWeight + int64(len(x.Cancel.By))
+	}
+	if x.Coming != nil {
+		n += comingWeight
+	}
 	for i := range x.History {
 		n += recordWeight + int64(len(x.History[i].Outcome.Message)+len(x.History[i].Outcome.Tail))
 	}

@@ -39,6 +39,7 @@ func (m *machine) step(b *Entry) []Result {
 	m.index++
 	entry := b.Encode()
 	m.log = append(m.log, bytes.Clone(entry))
+	settled := settledShards(m.s)
 	results, events, err := m.s.Apply(m.index, entry)
 	if err != nil {
 		m.t.Fatalf("entry %d: %v", m.index, err)
@@ -69,6 +70,9 @@ func (m *machine) step(b *Entry) []Result {
 	}
 	m.learn(b, results)
 	m.laws(events, given, audited)
+	if err := settled.check(m.s, b); err != nil {
+		m.t.Fatalf("entry %d: %v", m.index, err)
+	}
 	return results
 }
 
@@ -198,6 +202,11 @@ func TestRandomHistoriesKeepInvariants(t *testing.T) {
 		m := newMachine(t, drawn{t})
 		m.upgraded = m.one(2)
 		actions := map[string]func(*rapid.T){"restore": func(*rapid.T) { m.restore() }}
+		if m.upgraded {
+			for n := range 4 {
+				actions["cancelOrKeep"+strconv.Itoa(n)] = func(*rapid.T) { m.step(m.entry(m.cancelOrKeep())) }
+			}
+		}
 		for _, k := range kinds {
 			for n := range k.weight {
 				actions[k.name+strconv.Itoa(n)] = func(*rapid.T) {

@@ -62,6 +62,10 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		return m.submit(c)
 	case *CancelJob:
 		return m.cancel(c), ""
+	case *CancelShards:
+		return m.cancelShards(c), ""
+	case *KeepFiles:
+		return m.keepFiles(c), ""
 	case *RetryJob:
 		return m.retry(c), ""
 	case *CollectJobs:
@@ -308,9 +312,11 @@ func (m *model) cancel(c *CancelJob) bool {
 	case !j.cancelling:
 		m.stop(j, j.spares())
 		j.grace = c.Grace
+		j.keepsFiles = j.orderly && !c.Automatic
 	case j.closing && !j.left(false):
 		m.stop(j, false)
 		j.grace = c.Grace
+		j.keepsFiles = j.orderly && !c.Automatic
 	default:
 		j.hurry(c.Grace)
 	}
@@ -336,6 +342,9 @@ func (j *mJob) left(closing bool) bool {
 
 // stop cancels a job, but may let its cleanup stages run.
 func (m *model) stop(j *mJob, more bool) {
+	if !j.cancelling { // a person's cancel and a time limit correct this
+		j.keepsFiles = false
+	}
 	j.cancelling, j.closing = true, more && j.left(true)
 	if j.closing {
 		j.paused, j.started = false, m.led
@@ -471,7 +480,9 @@ func (m *model) retry(c *RetryJob) bool {
 			if whole[i] || c.FromStart || sh.state == "done" {
 				sh.seq, sh.data, sh.outputs, sh.results = 0, "", nil, false
 				sh.earlier = mEarlier{}
+				sh.coming = 0
 			}
+			sh.cancel = nil
 			if sh.state == "done" {
 				m.forgetOwn(task.ShardRef{Job: id, Stage: i, Shard: k})
 				if sh.skipped == "" {
@@ -569,6 +580,9 @@ func (m *model) report(c *Report) (bool, string) {
 		case slices.Contains([]task.End{task.EndLeaseExpired, task.EndNotConfirmed, task.EndNodeRestarted, task.EndNodeCrashed}, r.Outcome.End):
 			codes[i] = "invalid"
 		case sh != nil && sh.leased() && sh.fence == r.Fence && sh.node == c.Node:
+			if r.FilesFollow && m.jobs[r.Job].keepsFilesOf(r.Stage, sh) {
+				sh.coming = r.Fence
+			}
 			m.end(ref, sh, r.Outcome, !r.NotBegun)
 			m.addUsage(c.Node, r)
 			if r.Outcome.End == task.EndUnmet {
@@ -584,6 +598,7 @@ func (m *model) report(c *Report) (bool, string) {
 		case sh != nil && sh.reported[r.Fence] == c.Node:
 		case sh != nil && sh.state == "pending" && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
 			sh.state, sh.due, sh.data, sh.earlier = "done", 0, "", mEarlier{}
+			sh.coming = 0
 			m.addUsage(c.Node, r)
 			sh.reported[r.Fence] = c.Node
 			for _, kv := range r.Outputs {

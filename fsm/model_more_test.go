@@ -57,6 +57,7 @@ func (m *model) progress(id task.JobID) {
 func (j *mJob) failFast(i int) {
 	st, success := &j.stages[i], j.spec.Stages[i].Success
 	lost := st.count(func(sh *mShard) bool { return sh.state == "dead" || sh.state == "cancelled" })
+	lost -= st.lostByCancel()
 	if c, _ := j.class(i); c == "open" && success.FailFast && !j.stops(i) && !st.stopping && int64(len(st.shards)-lost) < success.Needed(int64(len(st.shards)-st.lostExcused())) {
 		st.stopping = true
 		for _, sh := range st.shards {

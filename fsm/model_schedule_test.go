@@ -338,5 +338,6 @@ func (m *model) expire(c *ExpireJob) bool {
 	}
 	m.stop(j, true)
 	j.expired = true
+	j.keepsFiles = j.orderly
 	return true
 }

@@ -84,6 +84,7 @@ type mJob struct {
 	closing           bool        // true while a cancelled job runs its cleanup stages
 	orderly           bool        // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and sittingOut
 	grace             task.Millis // what a cancel has named
+	keepsFiles        bool
 	turn              Turn
 	number            int // jobs that were added later have higher ones
 	acts              map[task.RequestID]bool
@@ -132,6 +133,8 @@ type mShard struct {
 	skipped                      task.JobID
 	ran                          bool       // true if an earlier attempt actually started
 	unmet                        task.Fence // token of the last attempt, if it could not start
+	cancel                       *Cancel
+	coming                       task.Fence // the cancelled attempt whose files may still arrive
 }
 
 func newModel() *model {
@@ -285,6 +288,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome, begun bool) {
 	sh.cursor, sh.wanted = nil, false
 	if o.End == task.EndExited && o.ExitCode == 0 {
 		sh.state, sh.data, sh.earlier = "done", "", mEarlier{}
+		sh.cancel, sh.coming = nil, 0
 		m.prove(ref)
 		return
 	}
@@ -304,6 +308,8 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome, begun bool) {
 	isCancelled := j.stops(ref.Stage) || st.stopping
 	startsOnce := j.spec.Stages[ref.Stage].OnStop == task.OnStopFail && begun && !isCancelled
 	switch {
+	case sh.cancel != nil:
+		sh.state = "dead"
 	case startsOnce && p.Blame(o) != task.BlameTask:
 		sh.state = "dead"
 	case v == task.VerdictUnmet:
@@ -458,6 +464,9 @@ func (m *mShard) compare(sh *Shard) error {
 	states := [...]string{"pending", "assigned", "running", "done", "dead", "cancelled"}
 	if states[sh.State] != m.state || sh.Fence != m.fence || sh.Due != m.due || int(sh.Tries) != m.tries || int(sh.Fails) != m.fails || int(sh.Losses) != m.losses || int(sh.Defers) != m.defers {
 		return fmt.Errorf("%+v, model %+v", sh, m)
+	}
+	if err := m.compareCancel(sh); err != nil {
+		return err
 	}
 	if sh.Move() != m.move {
 		return fmt.Errorf("move %+v, model %+v", sh.Move(), m.move)

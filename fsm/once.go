@@ -59,7 +59,7 @@ func (e shardEdit) failUnprinted() {
 func (j *Job) FailedByStop(stage, shard int) bool {
 	spec, sh := &j.Spec.Stages[stage], j.Shard(stage, shard)
 	history := sh.History()
-	if !spec.StartsOnce() || sh.State != task.ShardFailed || len(history) == 0 {
+	if !spec.StartsOnce() || sh.State != task.ShardFailed || len(history) == 0 || sh.WasCancelled() {
 		return false
 	}
 	last := &history[len(history)-1]

@@ -14,6 +14,7 @@ var reportFeatures = []struct {
 	feature  task.Feature
 	isUsedBy func(task.Report) bool
 }{
+	{task.CancelledFiles, func(r task.Report) bool { return r.FilesFollow }},
 	{task.RevivedFiles, func(r task.Report) bool { return len(r.Deleted) > 0 }},
 	{task.StartingOnce, func(r task.Report) bool { return r.NotBegun }},
 	{task.ReportedWarnings, func(r task.Report) bool { return len(r.Warnings) > 0 }},

@@ -238,7 +238,7 @@ func (x *Extra) filesWeight() int64 {
 // hasFileFacts reports whether a shard of the job stores something that needs task.FileFacts.
 func (j *Job) hasFileFacts() bool {
 	for i := range min(len(j.Stages), len(j.Spec.Stages)) {
-		if len(j.Spec.Stages[i].Results) == 0 {
+		if !j.Spec.Stages[i].KeepsFiles() {
 			continue
 		}
 		for k := range j.Stages[i].Len() {
@@ -250,8 +250,8 @@ func (j *Job) hasFileFacts() bool {
 	return false
 }
 
-// FailedFiles returns the files of a shard that has not succeeded, sorted by name: those that its task left when it last failed, and those
-// that it saved. It returns nil if no attempt has ended yet.
+// FailedFiles returns the files of a shard that has not succeeded, sorted by name: those that its task left when it last failed or was
+// cancelled, and those that it saved. It returns nil if no attempt has ended yet.
 func (sh *Shard) FailedFiles() []task.File { return sh.FailedFilesNamed("") }
 
 // FailedFilesNamed is FilesNamed for FailedFiles. It does not build the whole list to find one file.

@@ -340,6 +340,9 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 			}
 		})
 	}
+	if fromStart {
+		shard.dropComing()
+	}
 	sh.Due, sh.Ended = 0, e.s.Clock // the shard may run immediately
 	if waits {                      // skipping a retry delay does not reset the failure counters
 		e.st.Waits--
@@ -352,6 +355,9 @@ func (e stageEdit) resetShard(k int, fromStart bool) {
 	sh.Losses = 0
 	sh.Defers = 0
 	shard.move(task.ShardPending)
+	if sh.WasCancelled() { // after the move, which counts by this mark
+		shard.change(func(x *Extra) { x.Cancel = nil })
+	}
 }
 
 // startOver forgets all that the shard's attempts have produced.

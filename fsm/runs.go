@@ -274,7 +274,7 @@ func (sc scheduleEdit) skipRun(nominal, reason string) {
 func (s *State) cancelRuns(runs []int, reason string) {
 	for _, seq := range runs {
 		if !s.Jobs.BySeq(seq).Cancelling {
-			s.edit(seq).cancel(task.EventJobCancel, reason, "", 0)
+			s.edit(seq).cancel(cancellation{kind: task.EventJobCancel, reason: reason})
 		}
 	}
 }

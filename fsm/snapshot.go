@@ -301,7 +301,8 @@ func (c *snapshotCodec) job(j *Job) {
 		c.Fields(&j.Seq, &j.ID, &j.Request, &j.acts, &j.State, &j.By, &j.Submitted, &j.Started, &j.Ended, &j.SubmittedUptime, &j.EndedUptime, &j.Index, &j.Cancelling,
 			&j.CancelGrace, &j.CancelReason, &j.Closing, &j.Expired, &j.Paused, &j.Priority, &j.Schedule, &j.ScheduledFor, &j.Nominal, &j.StartedUptime,
 			&j.Stages, &j.KV, &j.kvVersion, &j.Fetched)
-		withMessageDropped := c.Reading || j.MessageDropped
+		withKeepsFiles := c.Reading || j.KeepsFiles
+		withMessageDropped := withKeepsFiles || j.MessageDropped
 		withCancelledBy := withMessageDropped || j.CancelledBy != ""
 		withTurn := withCancelledBy || j.Turn != NoTurn
 		withWarnings := withTurn || len(j.Warnings) > 0
@@ -323,6 +324,9 @@ func (c *snapshotCodec) job(j *Job) {
 		}
 		if withMessageDropped {
 			c.Fields(&j.MessageDropped)
+		}
+		if withKeepsFiles {
+			c.Fields(&j.KeepsFiles)
 		}
 	})
 	if c.Reading && (c.Err != nil || len(j.Stages) != len(j.Spec.Stages)) {

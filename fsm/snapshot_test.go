@@ -18,9 +18,10 @@ import (
 var notStored = map[string]string{
 	"State.Leases": "rebuilt from the shards", "State.specs": "rebuilt from the jobs and schedules", "State.waits": "rebuilt from the shards",
 	"State.bound": "only used while an entry is applied", "Jobs.stages": "a count", "Jobs.extras": "a count", "Job.extras": "a count", "Spec.size": "derived from the spec",
-	"State.audit": "only used while an entry is applied",
-	"Nodes.at":    "an index",
-	"Jobs.at":     "an index", "Jobs.byKey": "an index", "Jobs.byRequest": "an index", "Jobs.expiries": "rebuilt from the jobs",
+	"State.audit":     "only used while an entry is applied",
+	"Stage.cancelled": "counted from the shards",
+	"Nodes.at":        "an index",
+	"Jobs.at":         "an index", "Jobs.byKey": "an index", "Jobs.byRequest": "an index", "Jobs.expiries": "rebuilt from the jobs",
 	"Jobs.live": "a count", "Jobs.shards": "a count", "Jobs.weight": "a sum",
 	"Job.epoch": "copy-on-write bookkeeping", "Job.queue": "found by the spec's queue", "Job.weight": "a sum",
 	"Stage.Counts": "counted from the shards", "Stage.Waits": "counted from the shards", "Stage.ready": "rebuilt from the shards",

@@ -158,6 +158,7 @@ func (e stageEdit) failFast() {
 	}
 	lost, n := e.j.lostWork(e.i)
 	lost -= e.st.lostExcused
+	lost -= e.j.lostByCancel(e.i) // whoever cancels one task wants the others to go on
 	n -= e.st.lostExcused
 	need := e.spec.Success.Needed(n)
 	if n-lost < need {

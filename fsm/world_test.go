@@ -132,6 +132,9 @@ func (w *world) command() Command {
 	if w.upgraded && w.one(10) {
 		return w.speed()
 	}
+	if w.upgraded && w.one(8) {
+		return w.cancelOrKeep()
+	}
 	total := 0
 	for _, k := range kinds {
 		total += k.weight
@@ -280,6 +283,7 @@ func (w *world) report() Command {
 			w.measure(&r)
 			r.Deleted = pick(w, nil, nil, []task.DeletedFile{{Name: "state"}})
 			r.NotBegun = r.Outcome.End != task.EndExited && w.one(2)
+			r.FilesFollow = !r.NotBegun && !w.one(3)
 		}
 		c.Ended = append(c.Ended, r)
 	}
@@ -341,7 +345,9 @@ func (w *world) state() Command {
 }
 
 func (w *world) cancel() Command {
-	return &CancelJob{Job: w.job(), Reason: "enough", By: "me", Grace: pick(w, 0, 0, 1, task.Second, task.Minute), RequestID: w.request()}
+	c := &CancelJob{Job: w.job(), Reason: "enough", By: "me", Grace: pick(w, 0, 0, 1, task.Second, task.Minute), RequestID: w.request()}
+	c.Automatic = w.upgraded && w.one(4)
+	return c
 }
 
 func (w *world) retry() Command {
@@ -439,7 +445,7 @@ func (w *world) learn(b *Entry, results []Result) {
 			if c.RequestID != "" {
 				w.past = append(w.past, c)
 			}
-		case *CancelJob, *RetryJob, *SetJob, *SetQueue, *Cursor, *MoveShard:
+		case *CancelJob, *RetryJob, *SetJob, *SetQueue, *Cursor, *MoveShard, *CancelShards, *KeepFiles:
 			w.past = append(w.past, c)
 		}
 	}

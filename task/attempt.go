@@ -193,7 +193,7 @@ const (
 
 func (r StopReason) End() End {
 	switch r {
-	case StopCancel:
+	case StopCancel, StopCancelTask:
 		return EndCancelled
 	case StopTimeout:
 		return EndTimeout

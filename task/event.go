@@ -95,6 +95,7 @@ const (
 	EventShardState    EventKind = "shard.state"
 	EventShardSkip     EventKind = "shard.skip" // the shard was skipped, because one with the same shard_key has succeeded
 	EventShardSplit    EventKind = "shard.split"
+	EventShardCancel   EventKind = "shard.cancel" // a person has cancelled these shards, and not their job
 	EventShardCursor   EventKind = "shard.cursor" // a task reported how far it is in its range of numbers
 
 	EventScheduleSet    EventKind = "schedule.set" // a schedule was created or changed
@@ -132,7 +133,7 @@ var EventKinds = []EventKind{
 	EventJobSubmit, EventJobState, EventJobCancel, EventJobRetry, EventJobCollect, EventJobRemove, EventJobPause, EventJobResume,
 	EventJobPriority, EventJobExpire, EventStageState, EventLeaseGrant, EventLeaseConfirm, EventLeaseRenew,
 	EventLeaseExpire, EventLeaseRelease, EventLeaseRefuse, EventStop, EventFreeze, EventThaw, EventCheckpoint, EventOutput, EventState,
-	EventShardState, EventShardSkip, EventShardSplit, EventShardCursor, EventScheduleSet, EventScheduleFire,
+	EventShardState, EventShardSkip, EventShardSplit, EventShardCancel, EventShardCursor, EventScheduleSet, EventScheduleFire,
 	EventScheduleSkip, EventScheduleQueue, EventSchedulePause, EventScheduleResume, EventScheduleRemove, EventQueueSet,
 	EventQueueRemove, EventAlertOpen, EventAlertClose, EventAlertAck, EventChannelSet, EventChannelRemove, EventSilenceSet,
 	EventSilenceEnd, EventRuleSet, EventNotifyStart, EventNotifyEnd,

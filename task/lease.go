@@ -198,4 +198,7 @@ type Report struct {
 
 	// NotBegun means that the worker knows that the task's command was never started. Without it, the command may have run. Level 13.
 	NotBegun bool `json:",omitempty"`
+
+	// FilesFollow means that the task was cancelled, and that its machine can store its files after this report. Level 13.
+	FilesFollow bool `json:",omitempty"`
 }

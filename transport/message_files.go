@@ -4,15 +4,17 @@ import "lanjobs/task"
 
 // These calls exchange information about files. File contents are sent over separate connections.
 const (
-	MethodFileInputs Method = "files.inputs"   // asks the leader for an attempt's input files
-	MethodResults    Method = "files.results"  // asks the leader to record a shard's result files
-	MethodKeepers    Method = "files.keepers"  // asks the leader which machines could store a second copy
-	MethodNeeded     Method = "files.needed"   // asks the leader which files the cluster still needs
-	MethodMayLeave   Method = "files.mayleave" // asks the leader whether a job still reads its input files from the caller
-	MethodHave       Method = "files.have"     // asks a member which files it stores
-	MethodFind       Method = "files.find"     // asks the leader to search all members for files; unknown before level 9
-	MethodKeep       Method = "files.keep"     // asks a member to download files and respond when they are on its disk
-	MethodOriginal   Method = "files.original" // asks the submitting machine for an input file's size and modification time
+	MethodFileInputs Method = "files.inputs"    // asks the leader for an attempt's input files
+	MethodResults    Method = "files.results"   // asks the leader to record a shard's result files
+	MethodWantsFiles Method = "files.wanted"    // asks the leader whether the files of a cancelled attempt are to be kept; unknown before level 13
+	MethodKeepFiles  Method = "files.cancelled" // asks the leader to record those files; unknown before level 13
+	MethodKeepers    Method = "files.keepers"   // asks the leader which machines could store a second copy
+	MethodNeeded     Method = "files.needed"    // asks the leader which files the cluster still needs
+	MethodMayLeave   Method = "files.mayleave"  // asks the leader whether a job still reads its input files from the caller
+	MethodHave       Method = "files.have"      // asks a member which files it stores
+	MethodFind       Method = "files.find"      // asks the leader to search all members for files; unknown before level 9
+	MethodKeep       Method = "files.keep"      // asks a member to download files and respond when they are on its disk
+	MethodOriginal   Method = "files.original"  // asks the submitting machine for an input file's size and modification time
 )
 
 // FileInputsRequest asks for the files of an attempt.
@@ -56,6 +58,23 @@ type ResultsRequest struct {
 	Reports bool `codec:",omitempty"`
 
 	Untouched bool `codec:",omitempty"`
+}
+
+// WantsFilesRequest asks whether the files of a cancelled attempt are to be kept. The leader must have accepted its report.
+type WantsFilesRequest struct {
+	Ref   task.ShardRef
+	Fence task.Fence
+}
+
+// WantsFilesReply answers a WantsFilesRequest.
+type WantsFilesReply struct{ Wanted bool }
+
+// KeepFilesRequest asks the leader to record the files of a cancelled attempt, which no longer has a lease.
+type KeepFilesRequest struct {
+	Ref     task.ShardRef
+	Fence   task.Fence
+	Files   []task.File
+	Problem string // why the machine could not store all files, or ""
 }
 
 // KeepersRequest asks which machines could store a second copy of files. If Job is set, the machine on which it was submitted is preferred.

@@ -38,18 +38,6 @@ func (h *jobHandlers) change(ctx context.Context, q *request, f func(*fsm.Job) (
 	})
 }
 
-// maxGrace bounds how long a cancelled shard may take to stop.
-const maxGrace = 24 * time.Hour
-
-// cancel answers DELETE /v1/jobs/{ref}.
-func (h *jobHandlers) cancel(ctx context.Context, q *request) (*apitype.JobView, error) {
-	grace, reason := q.duration("grace", maxGrace), q.query.Get("reason")
-	q.checkReason(reason)
-	return h.change(ctx, q, func(j *fsm.Job) (fsm.Command, error) {
-		return &fsm.CancelJob{Job: j.ID, Grace: task.MillisOf(grace), Reason: reason, By: q.By, RequestID: q.id}, nil
-	})
-}
-
 // maxRetryBody has room for a spec. It must differ from maxJobBody, by which requests recognise a submit.
 const maxRetryBody = maxJobBody + maxBody
 

@@ -110,8 +110,10 @@ func (a *API) routes() []route {
 				"Each shard has its newest attempt, or with in_order=1 the one that counts, in the order of the list. wait=1 follows all attempts until the job has ended. " +
 				"stream is stdout, stderr, or stdout,stderr to have them apart. With attempt, from is the offset in its log at which to begin. With keep=1, which needs the role operator, tasks are paused rather than lose " +
 				"unread output; ask again within 30 s, or add release=1. give_up=1 turns output that cannot be read now into a gap. packed=1 is for lanjobs itself: the answer is then not JSON."}),
-		bind(apitype.CancelJob, jobs.cancel, route{where: commit, role: fsm.RoleOperator, params: "reason grace",
-			doc: "Cancels the job."}),
+		bind(apitype.CancelJob, jobs.cancel, route{where: commit, role: fsm.RoleOperator, params: "reason grace automatic",
+			doc: "Cancels the job. Its stopped tasks keep their files as failed ones do, except with automatic=1, or with grace=1ms, which kills them at once."}),
+		bindBody(apitype.CancelShards, jobs.cancelShards, route{where: commit, role: fsm.RoleOperator, params: "reason grace dry_run", body: maxBody,
+			doc: "Cancels the shards in {takes}, which then count as failed. The others go on. Returns {returns}. dry_run=1 checks the request and changes nothing."}),
 		bindBody(apitype.DeleteOldJobs, jobs.removeOld, route{where: commit, role: fsm.RoleOperator, params: "dry_run", body: maxBody,
 			doc: "Deletes up to 200 jobs that ended long ago, and lists the old jobs that stay. Repeat it while left is above 0. dry_run=1 deletes nothing."}),
 		bind(apitype.DeleteJob, jobs.remove, route{where: commit, role: fsm.RoleOperator, body: maxBody, check: noFields,

@@ -120,7 +120,7 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 	t.sessions.markSilent(s, presence)
 	for _, c := range d.Commands {
 		switch c := c.(type) {
-		case *fsm.CancelJob, *fsm.SetNode, *fsm.FireSchedule: // a manual run of a schedule may cancel the previous run
+		case *fsm.CancelJob, *fsm.CancelShards, *fsm.SetNode, *fsm.FireSchedule: // a manual run of a schedule may cancel the previous run
 			d.orders = true
 		case *fsm.Report:
 			p := presence[c.Node]

@@ -85,6 +85,9 @@ func (t *term) tooNew(c fsm.Command) (err error) {
 // lowerReports removes from reports what a cluster of a level cannot store.
 func lowerReports(reports []task.Report, level int) {
 	for i := range reports {
+		if level < task.CancelledFiles.Level {
+			reports[i].FilesFollow = false
+		}
 		if level < task.StartingOnce.Level {
 			reports[i].NotBegun = false // no job of such a cluster asks for it
 		}

@@ -42,6 +42,8 @@ var handlers = map[transport.Method]handler{
 	transport.MethodRange:          handle((*calls).cursor),
 	transport.MethodFileInputs:     handle((*calls).fileInputs),
 	transport.MethodResults:        handle((*calls).results),
+	transport.MethodWantsFiles:     handle((*calls).wantsFiles),
+	transport.MethodKeepFiles:      handle((*calls).keepFiles),
 	transport.MethodKeepers:        handle((*calls).keepers),
 	transport.MethodNeeded:         handle((*calls).needed),
 	transport.MethodMayLeave:       handle((*calls).mayLeave),

@@ -170,6 +170,18 @@ func (c *calls) results(ctx context.Context, _ task.NodeID, q *transport.Results
 	return &transport.Ack{}, err
 }
 
+// wantsFiles tells a node whether to store the files of a cancelled attempt.
+func (c *calls) wantsFiles(_ context.Context, _ task.NodeID, q *transport.WantsFilesRequest) (*transport.WantsFilesReply, error) {
+	reply := &transport.WantsFilesReply{}
+	c.cfg.Log.Read(func(s *fsm.State) { reply.Wanted = s.WantsFiles(q.Ref, q.Fence) })
+	return reply, nil
+}
+
+func (c *calls) keepFiles(ctx context.Context, _ task.NodeID, q *transport.KeepFilesRequest) (*transport.Ack, error) {
+	_, err := c.commit(ctx, (*fsm.KeepFiles)(q))
+	return &transport.Ack{}, err
+}
+
 // keepers lists the machines that could store a backup copy of the caller's result files.
 func (c *calls) keepers(_ context.Context, from task.NodeID, q *transport.KeepersRequest) (*transport.KeepersReply, error) {
 	reply := &transport.KeepersReply{}

@@ -94,7 +94,7 @@ var sentences = map[task.EventKind]string{
 	task.EventLeaseGrant: "NODE got SHARDS", task.EventLeaseConfirm: "NODE began SHARDS", task.EventLeaseRenew: "NODE still works on SHARDS", task.EventLeaseExpire: "NODE lost SHARDS",
 	task.EventLeaseRelease: "NODE ended SHARDS", task.EventLeaseRefuse: "A late message of NODE about SHARDS was refused", task.EventStop: "NODE was told to stop SHARDS",
 	task.EventCheckpoint: "SHARDS saved checkpoint SEQ", task.EventOutput: "SHARDS gave the output REASON", task.EventState: "SHARDS wrote the shared key REASON",
-	task.EventShardState: "SHARDS STATE", task.EventShardSkip: "SHARDS did not have to run", task.EventShardSplit: "A part of SHARDS became a task of its own",
+	task.EventShardState: "SHARDS STATE", task.EventShardSkip: "SHARDS did not have to run", task.EventShardCancel: "A person cancelled SHARDS", task.EventShardSplit: "A part of SHARDS became a task of its own",
 	task.EventShardCursor: "SHARDS reached position REASON",
 	task.EventScheduleSet: "The schedule JOB was TO", task.EventScheduleFire: "The schedule JOB started a run", task.EventScheduleSkip: "A run of JOB was skipped",
 	task.EventScheduleQueue: "A run of JOB waits for the previous run", task.EventSchedulePause: "The schedule JOB was paused", task.EventScheduleResume: "The schedule JOB was resumed",

@@ -46,6 +46,7 @@ type attempt struct {
 	survivesRestart bool          // the task keeps running while the node restarts
 	lapsed          bool          // the task was told to stop because its lease could not be renewed
 	killed          bool          // the task was killed at the deadline of its lease
+	cancelled       bool          // the leader has ordered a cancel; the task may have been stopping for another reason already
 	stop            stopping
 	yield           yieldState
 	deferred        *task.Millis // the delay after which the task asked to be run again, or nil

@@ -28,7 +28,7 @@
 //	              exit: the slot is free, the report is in the outbox
 //	                │ acknowledged: accepted, or refused as stale
 //	                v
-//	              gone: Runner.Forget
+//	              gone: Runner.Forget, after the keeper has stored the files of a cancelled task
 //
 // An attempt that the leader has handed out ahead of time leaves the queue without a free slot, and waits in the guard's slot queue (ahead.go).
 // The worker then counts it as running. It starts or is given back before its first renewal is due.
@@ -45,6 +45,7 @@
 //	renewer   enforces deadlines first, then renews leases                       (one goroutine, and one for each request)
 //	stopper   tells the runner to stop tasks
 //	reporter  takes exits from the runner and sends reports in groups            (two goroutines, and at most two requests)
+//	keeper    stores the files of cancelled tasks after their reports            (one goroutine, and one for each attempt)
 //	tasks     answers running tasks                                              (the runner's goroutines)
 //	yielder   gives way to the machine's owner: releases, freezes and thaws      (one goroutine)
 //	copier    sends the output of tasks to a second machine                      (one goroutine)

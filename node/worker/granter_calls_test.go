@@ -212,6 +212,10 @@ func (g *granter) do(id task.NodeID, method transport.Method, request, reply any
 		}
 		s.last, s.safe = &task.Checkpoint{Seq: r.Seq, Data: bytes.Clone(r.Data)}, g.clock()
 		g.wrote(r.Fence, "checkpoint")
+	case *transport.WantsFilesRequest:
+		reply.(*transport.WantsFilesReply).Wanted = g.wantsFiles
+	case *transport.KeepFilesRequest:
+		g.keptFiles = append(g.keptFiles, r.Files...)
 	case *transport.OutputRequest:
 		if s := g.find(r.Fence); s == nil || s.node != id {
 			return task.ErrStaleFence

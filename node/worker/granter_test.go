@@ -29,6 +29,10 @@ type granter struct {
 	reports map[task.Fence]int // number of accepted reports per lease, including duplicates
 	stale   int                // refused reports
 	orders  map[task.Fence][]transport.StopOrder
+
+	wantsFiles bool // of cancelled attempts
+	keptFiles  []task.File
+
 	expired []task.Fence
 	freed   []task.Fence // leases that a registration has freed
 	renews  int          // number of renewal requests

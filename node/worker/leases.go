@@ -253,6 +253,8 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[r.Fence]
+	wasCancelled := r.Outcome.End == task.EndCancelled || a != nil && a.cancelled
+	r.FilesFollow = wasCancelled && e.Unsaved != nil && l.link.mayKeepFiles()
 	if a == nil {
 		return r, 0
 	}

@@ -45,6 +45,7 @@ type delivery struct {
 	heldUntil   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 
 	leftovers runner.Leftovers // the programs that wait for the leader to accept this success; usually nil
+	unsaved   runner.Unsaved   // the files of a cancelled task, which the keeper gets after the answer; usually nil
 }
 
 func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }

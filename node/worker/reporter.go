@@ -21,6 +21,7 @@ type reporter struct {
 	outbox *outbox
 	notes  notes
 	copier *logCopier
+	keeper *keeper
 }
 
 // collect queues a report for each attempt that the runner has finished. It pauses while the outbox is full, which is safe because the
@@ -57,6 +58,9 @@ func (r *reporter) ended(e *runner.Exit) {
 	switch o := &report.Outcome; {
 	case e.NoSlot:
 		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
+	case report.FilesFollow:
+		isStored := o.End == task.EndDeferred
+		r.outbox.insert(&delivery{report: report, recorded: true, stored: isStored, retry: slowBackoff(), heldUntil: heldUntil, unsaved: e.Unsaved})
 	case e.Leftovers != nil && o.End == task.EndExited:
 		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), heldUntil: heldUntil, leftovers: e.Leftovers})
 	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.hasSpareWork():
@@ -252,7 +256,9 @@ func (r *reporter) forget(done []*delivery) {
 	}
 	r.notes.remove(done)
 	for _, d := range done {
-		if d.recorded {
+		if d.unsaved != nil {
+			r.keeper.add(&d.report, d.unsaved)
+		} else if d.recorded {
 			r.cfg.Runner.Forget(d.report.Fence.Execution())
 		}
 	}

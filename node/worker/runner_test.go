@@ -22,6 +22,7 @@ type work struct {
 	startTime time.Duration // how long Runner.Start takes
 	fail      string        // Start's error
 	leftovers runner.Leftovers
+	unsaved   runner.Unsaved
 }
 
 // fakeRunner runs fake tasks on a machine. Its guard is off by default, so that tests see what the worker does by itself.
@@ -177,7 +178,7 @@ func (r *fakeRunner) run(p *proc) {
 		if out.End != "" {
 			p.alive = false
 			p.cancel()
-			e := runner.Exit{Assignment: p.a, Outcome: out, Outputs: p.w.outputs, Leftovers: p.w.leftovers}
+			e := runner.Exit{Assignment: p.a, Outcome: out, Outputs: p.w.outputs, Leftovers: p.w.leftovers, Unsaved: p.w.unsaved}
 			r.ended[p.a.Execution()] = e
 			exits, done := r.exits, r.agentDone
 			r.mu.Unlock()

@@ -110,6 +110,7 @@ func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace f
 			l.endUnstarted(a)
 			ends = append(ends, notBegunReport(&a.Assignment, task.Outcome{End: reason.End()}))
 		default:
+			a.cancelled = a.cancelled || reason.End() == task.EndCancelled
 			stops = append(stops, a.orderStop(reason, grace(a), now)...)
 		}
 	}

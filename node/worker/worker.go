@@ -93,6 +93,7 @@ func New(cfg Config) *Worker {
 	s.leases = newLeases(s.link, cfg.Awake, s.signals.renew)
 	w := &Worker{shared: s, renewals: &renewals{clock: s.cfg.Clock, leases: s.leases}, copier: newLogCopier(s.cfg, s.leases)}
 	w.reporter = &reporter{shared: s, outbox: newOutbox(), notes: notes{cfg.Store, cfg.Log}, copier: w.copier}
+	w.reporter.keeper = &keeper{shared: s, wake: newSignal()}
 	w.stopper = &stopper{shared: s, reporter: w.reporter}
 	w.starter = &starter{shared: s, starts: starts{s.leases}, reporter: w.reporter, stopper: w.stopper, specs: &specs{}, copier: w.copier}
 	w.renewer = &renewer{shared: s, renewals: w.renewals, stopper: w.stopper}
@@ -124,7 +125,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	if err := w.restore(); err != nil {
 		return err
 	}
-	services.RunLoops(ctx, w.renewer.run, w.session.run, w.starter.run, w.reporter.collect, w.reporter.run, w.copier.run, w.yielder.run)
+	services.RunLoops(ctx, w.renewer.run, w.session.run, w.starter.run, w.reporter.collect, w.reporter.run, w.reporter.keeper.run, w.copier.run, w.yielder.run)
 	return nil
 }
 

@@ -304,6 +304,9 @@ func (r *Runner) Stop(x task.ExecutionID, reason task.StopReason, grace task.Mil
 	if a != nil && (grace == 0 || reason == task.StopCancel) { // a gentle stop lets a finished task report its success
 		a.killWaiting()
 	}
+	if reason == task.StopCancelTask {
+		reason = task.StopCancel
+	}
 	a.halt(reason, grace, r.clock.Boot())
 }
 

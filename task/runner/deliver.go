@@ -150,8 +150,12 @@ func (r *Runner) exitOf(a *attempt) Exit {
 	}
 	overflowed := r.space.judge(a, &out.Outcome) // its files would keep the disk full
 	out.Outcome = loss.judge(out.Outcome)        // no fault of the machine earns it another attempt
-	if a.savesFiles() && a.failed(out.Outcome) && !overflowed {
-		out.Outcome = r.saveFailed(a, out.Outcome)
+	hasUnsaved := a.savesFiles() && !a.succeeded(out.Outcome) && !overflowed
+	if hasUnsaved && a.failed(out.Outcome) {
+		out.Outcome, hasUnsaved = r.saveFailed(a, out.Outcome)
+	}
+	if hasUnsaved && !out.NotBegun && !isEmpty {
+		out.Unsaved = unsaved{a.record.Workspace, r.cfg.Carrier}
 	}
 	if a.failed(out.Outcome) || out.Outcome.End != task.EndExited {
 		out.Outcome = explainProtected(runtime.GOOS, r.cfg.Exe, blameStub(runtime.GOOS, out.Outcome))
@@ -179,8 +183,8 @@ func (r *Runner) failedInWorkdir(a *attempt) bool {
 }
 
 // saveFailed saves the reports of a failed task, and its other files for `lanjobs get --failed`. It returns the outcome, whose message says
-// if files are missing.
-func (r *Runner) saveFailed(a *attempt, o task.Outcome) task.Outcome {
+// if files are missing, and whether a cancel has interrupted it.
+func (r *Runner) saveFailed(a *attempt, o task.Outcome) (_ task.Outcome, interrupted bool) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	defer cancel()
 	r.mu.Lock()
@@ -191,9 +195,9 @@ func (r *Runner) saveFailed(a *attempt, o task.Outcome) task.Outcome {
 		err = cmp.Or(err, a.record.Workspace.SaveFailed(ctx, r.cfg.Carrier))
 	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, task.ErrStaleFence) && o.End != task.EndBadResults { // that outcome names the cause already
-		o.Message = task.OneLine(strings.TrimPrefix(fmt.Sprintf("%s; not all of its files were kept: %v", o.Message, err), "; "))
+		o.Message = task.OneLine(strings.TrimPrefix(fmt.Sprintf("%s; %s%v", o.Message, task.FilesNotKept, err), "; "))
 	}
-	return o
+	return o, err != nil && ctx.Err() != nil
 }
 
 // logPoll is how often ReadLog checks the log of a running attempt for new output while it waits.

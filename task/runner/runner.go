@@ -366,6 +366,7 @@ type Exit struct {
 	Leftovers Leftovers      // nil unless the task has succeeded with leave_running, and has left programs
 
 	Deleted []task.DeletedFile // see task.Report
+	Unsaved Unsaved            // nil unless the task has run without success, and may have left files that were not saved
 }
 
 // Held is an attempt that the runner found after a restart of the node.

@@ -1,18 +1,13 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
-	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/jobwork/follow"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
@@ -96,78 +91,10 @@ func runPriority(ctx context.Context, c *command.Call) error {
 	return Jobs.Done(c, v, "%s %s has priority %d (had %d)", v.Name, v.ID, v.Priority, j.Priority)
 }
 
-func cancelCommand() *command.Command {
-	return &command.Command{
-		Name: "cancel", Operands: "JOB…", Min: 1, Max: -1, Short: "cancel jobs",
-		Takes: command.TakesNode | command.TakesOutput | command.TakesYes | command.TakesWait,
-		Flags: []command.Flag{
-			{Name: "grace", Value: time.Duration(0), Usage: "`TIME` between asking a task to stop and killing it (default: the job's stop_grace)"},
-			{Name: "reason", Usage: "record `TEXT` as the reason in the audit log"},
-		},
-		Run: wholeJobs("cancelled", runCancel),
-	}
-}
-
-func runCancel(ctx context.Context, c *command.Call) error {
-	before, err := eventsSoFar(ctx, c)
-	if err != nil {
-		return err
-	}
-	q := c.Query("reason")
-	if c.Flags.IsSet("grace") {
-		q.Set("grace", seconds(max(c.Flags.Duration("grace"), time.Millisecond))) // the API takes 0 for the job's stop_grace
-	}
-	cancel := func(ctx context.Context, c *command.Call, j *apitype.JobView) (*apitype.JobView, string, error) {
-		if len(c.Args) == 1 { // ChangeAll has asked about several jobs
-			if err := confirmClash(ctx, c, j, "Cancel", "the job is cancelled"); err != nil {
-				return nil, "", err
-			}
-		}
-		v, err := c.API.Write(ctx, apitype.CancelJob.At(j.ID).Where(q))
-		return v, cancelText(j, v), err
-	}
-	if !c.Opt.Wait {
-		return Jobs.Each("Cancel", cancel)(ctx, c)
-	}
-	views, err := Jobs.ChangeAll(ctx, c, "Cancel", cancel)
-	if err != nil {
-		return err
-	}
-	ids := task.Map(views, func(j *apitype.JobView) task.JobID { return j.ID })
-	ended, err := follow.Jobs(ctx, c.API, ids, before, follow.Progress(c.Report))
-	for _, j := range ended {
-		if i := slices.Index(ids, j.ID); i >= 0 {
-			views[i] = &j
-		}
-	}
-	return cmp.Or(await.Stopped(ctx, c, await.Unfinished(ids, ended), err), Jobs.ShowChanged(c, views))
-}
-
 // eventsSoFar returns a cursor at the current end of the audit log, so that --wait shows only later events.
 func eventsSoFar(ctx context.Context, c *command.Call) (client.Cursor, error) {
 	if !c.Opt.Wait {
 		return client.Cursor{}, nil
 	}
 	return client.Newest(ctx, c.API)
-}
-
-func cancelText(before, now *apitype.JobView) string {
-	var spared []string
-	for _, st := range now.Stages {
-		if st.Spared {
-			spared = append(spared, st.Name)
-		}
-	}
-	cleanup := strings.Join(spared, ", ")
-	switch {
-	case before.State.Final():
-		return fmt.Sprintf("%s %s had already ended: %s", now.Name, now.ID, before.State)
-	case now.State.Final():
-		return fmt.Sprintf("%s %s %s", now.Name, now.ID, now.State)
-	case cleanup != "":
-		return fmt.Sprintf("%s %s is stopping, but its cleanup still runs: %s. To stop that too, cancel it again once its other tasks have ended", now.Name, now.ID, cleanup)
-	case now.Shards.Active() == 0: // an older leader does not name the stages
-		return fmt.Sprintf("%s %s is stopped; its final stages (when: always, failure) run now. To stop them too, cancel it again", now.Name, now.ID)
-	}
-	return fmt.Sprintf("%s %s is stopping (%d running)", now.Name, now.ID, now.Shards.Active())
 }

@@ -33,13 +33,13 @@ func getCommand() *command.Command {
 		Long: `Without a stage it copies the final results, which no later stage uses. Run it again to resume an interrupted copy.
   lanjobs get render --into Movies --wait       each file as soon as it is finished
   lanjobs get render -n                         only list them, with the machines that have them
-  lanjobs get render --failed                   what failed tasks left, into failed/STAGE/N/
+  lanjobs get render --failed                   what failed and cancelled tasks left, into failed/STAGE/N/
   lanjobs get train --checkpoint                the last checkpoint, into checkpoint/STAGE/N/
 The cluster keeps results until they were fetched, or until the job's "retain" time ends (default 30 days).`,
 		// Scripts pass --yes, although get does not ask whose job is meant.
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesDryRun | command.TakesLenientYes,
 		Flags: []command.Flag{{Name: "into", Usage: "write into `DIR` (default: the current directory)"}, forceFlag, request.KeepReplacedFlag,
-			{Name: "failed", Value: false, Usage: "copy the files of failed tasks instead of the results"},
+			{Name: "failed", Value: false, Usage: "copy the files of failed and cancelled tasks instead of the results"},
 			{Name: "checkpoint", Value: false, Usage: "copy the checkpoint_files of unfinished tasks instead of the results"}},
 		Run: runGet,
 	}
@@ -74,6 +74,12 @@ func getResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 			Hint: "Run it again with --results GLOB, or with the key results in its job file."}
 	}
 	failed := c.Flags.Bool("failed")
+	waitsForEnd := c.Opt.Wait && !j.State.Final() && !c.Opt.DryRun
+	if failed && !waitsForEnd && len(j.ComingFiles) > 0 {
+		if err := awaitComingFiles(ctx, c, j.ID, ref); err != nil {
+			return err
+		}
+	}
 	if c.Opt.DryRun {
 		return showResults(ctx, c, j, ref)
 	}
@@ -87,7 +93,7 @@ func getResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 	}
 	r.Expiry = transfer.NewExpiry(c, r.Sources.Spec(), keepFor)
 	r.Expire()
-	if c.Opt.Wait && !j.State.Final() {
+	if waitsForEnd {
 		from, err := client.Newest(ctx, c.API)
 		if err != nil {
 			return err
@@ -97,6 +103,11 @@ func getResults(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 		}
 	} else if !failed {
 		await.SayTolerated(ctx, c, j, true)
+	}
+	if failed && waitsForEnd {
+		if err := awaitComingFiles(ctx, c, j.ID, ref); err != nil {
+			return err
+		}
 	}
 	err = r.Finish(ctx)
 	tellTask(ctx, c, r.Into, task.Map(r.Done, r.NameOf))
@@ -171,6 +182,7 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 	c.Report.EndProgress()
 	names := task.Map(r.Done, r.NameOf)
 	if r.Failed {
+		noteRenamed(c, r)
 		return c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of failed tasks of %s in %s", countResults(r.Done), j.Name, filepath.Join(r.Into, transfer.FailedDir))
 	}
 	if err := c.Screen.Done(screen.List("ResultList", 0, r.Done), names, "%s of %s in %s", countResults(r.Done), j.Name, r.Into); err != nil {

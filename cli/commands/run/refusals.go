@@ -159,8 +159,7 @@ func (r *refusals) ownPathStep(ctx context.Context, program string) report.Step 
 }
 
 func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {
-	_, err := r.call.API.Write(ctx, apitype.CancelJob.At(job).Set("reason", "no machine has what it needs"))
-	return err == nil
+	return r.call.API.CancelUnasked(ctx, job, "no machine has what it needs") == nil
 }
 
 // noneLeft reports whether every machine that may run the job has refused it.

@@ -57,7 +57,7 @@ func cancelLeftovers(ctx context.Context, c *command.Call) error {
 	}
 	for _, j := range slices.DeleteFunc(all.Items, func(j apitype.JobView) bool { return j.State.Final() }) {
 		c.Report.Note("lanjobs: cancelling %s %s, which was left by an earlier run.", j.Name, j.ID)
-		if _, err := c.API.Write(ctx, apitype.CancelJob.At(j.ID).Set("reason", "left by an earlier lanjobs run")); err != nil {
+		if err := c.API.CancelUnasked(ctx, j.ID, "left by an earlier lanjobs run"); err != nil {
 			return err
 		}
 		if hasCleanup(&j) {

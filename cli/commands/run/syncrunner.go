@@ -128,7 +128,7 @@ func (r *syncRunner) Cancel(ctx context.Context, job task.JobID) {
 	if j, err := c.API.Read(ctx, apitype.GetJob.At(job)); err != nil || j.State.Final() || j.Name != r.series.Outline.Name {
 		return
 	}
-	if _, err := c.API.Write(ctx, apitype.CancelJob.At(job).Set("reason", "a later run of --sync replaces it")); err == nil {
+	if err := c.API.CancelUnasked(ctx, job, "a later run of --sync replaces it"); err == nil {
 		c.Report.Detail("lanjobs: cancelled %s of an earlier run, because its inputs have changed since.", job)
 	}
 }

@@ -95,7 +95,7 @@ func (j *job) remove(ctx context.Context) {
 	c := j.call
 	ctx, cancel := despiteInterrupt(ctx, c, removeTimeout)
 	defer cancel()
-	if _, err := c.API.Write(ctx, apitype.CancelJob.At(j.id)); err != nil && !errors.Is(err, task.ErrConflict) {
+	if err := c.API.CancelUnasked(ctx, j.id, ""); err != nil && !errors.Is(err, task.ErrConflict) {
 		c.Report.Note("lanjobs: a test job could not be cancelled (%v). Type: %s", err, paste.Command("lanjobs cancel %s", j.id))
 		return
 	}

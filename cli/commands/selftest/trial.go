@@ -60,7 +60,7 @@ func (t *trial) checkCancel(ctx context.Context) error {
 	if err := t.await(ctx, "wait", func() bool { return t.shard.CheckpointSeq > 0 || t.ended() != nil }); err != nil {
 		return err
 	}
-	if _, err := t.call.API.Write(ctx, apitype.CancelJob.At(t.id)); err != nil {
+	if err := t.call.API.CancelUnasked(ctx, t.id, ""); err != nil {
 		return err
 	}
 	if err := t.await(ctx, "wait", func() bool { return t.ended() != nil }); err != nil {

@@ -131,7 +131,7 @@ func TestUsageErrors(t *testing.T) {
 		"ls --wait",
 		"show j/main/x",
 		"show j --why --shards",
-		"cancel j/main/3",
+		"cancel j/main",
 		"retry j#1",
 		"retry j --all --dead",
 		"submit --set X=1 job.yaml",

@@ -65,6 +65,7 @@ var releasedQuestions = map[string]int{
 	"cli/commands/nodeadmin/recover.go":        1,
 	"cli/commands/nodeadmin/serviceaccount.go": 1,
 	"cli/command/kind.go":                      1,
+	"cli/commands/jobs/cancel.go":              1,
 	"cli/commands/jobs/retrypreview.go":        2,
 	"cli/commands/jobs/rm.go":                  2,
 	"cli/commands/jobs/rmold.go":               2,

@@ -51,7 +51,7 @@ func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []apityp
 		if _, known := index[text]; !known {
 			index[text], shards = len(out), append(shards, task.Numbers{})
 			out = append(out, apitype.DeadGroup{Job: j.ID, Name: j.Spec.Name, Stage: stage, Error: text + why.LastRedirection(&j.Spec.Stages[i], sh),
-				Example: k, Node: state.Nodes.At(sh.Node).Name(), Tail: tail})
+				Example: k, Node: lastMachine(state, sh), Tail: tail})
 		}
 		n := index[text]
 		shards[n].Add(k)
@@ -74,6 +74,14 @@ func deadGroups(state *fsm.State, j *fsm.Job, i int, scanned *int) (out []apityp
 	return out
 }
 
+// lastMachine returns the machine of a failed shard, or "" if it was cancelled before it had one.
+func lastMachine(state *fsm.State, sh *fsm.Shard) string {
+	if sh.WasCancelled() && sh.Tries == 0 {
+		return ""
+	}
+	return state.Nodes.At(sh.Node).Name()
+}
+
 // deadError returns how the last attempt of a failed shard ended, and the end of its output.
 func deadError(sh *fsm.Shard) (text, tail string) {
 	h := sh.History()
@@ -84,6 +92,9 @@ func deadError(sh *fsm.Shard) (text, tail string) {
 	}
 	if sh.ChangedByBatch() {
 		text = why.ChangedByBatch
+	}
+	if sh.WasCancelled() {
+		text = task.CancelledBy(sh.Cancel().By)
 	}
 	return text, tail
 }

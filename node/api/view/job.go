@@ -76,6 +76,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out.Error = v.errorOf(j)
 	out.FromJobFile = origin.Of(&j.Spec.Spec).Kind == origin.JobFile
 	out.Video = videoOf(j)
+	out.ComingFiles = v.comingFiles(j)
 	out.RetryNotes = v.plainRetryNotes(j)
 	return out
 }

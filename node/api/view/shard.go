@@ -20,6 +20,9 @@ func (v *View) ShardView(j *fsm.Job, i, k int, attempts bool) apitype.ShardView 
 	out.Pinned = j.PinnedTo(i, k)
 	out.Skipped = sh.Skipped()
 	out.Stopped = string(sh.AfterStop())
+	if sh.WasCancelled() {
+		out.CancelledBy = sh.Cancel().By
+	}
 	if out.Pinned != "" {
 		out.PinnedName = v.Nodes.NameOf(out.Pinned)
 	}
@@ -138,6 +141,9 @@ func endedAttempt(s *fsm.State, j *fsm.Job, i, k int, a *task.AttemptRecord) api
 		Execution: a.Fence.Execution(), State: string(o.End), Counted: a.Counted, Seconds: a.Ended.Sub(a.Granted).Seconds(), Reason: paste.Stored(o.Full()), Tail: o.Tail}
 	out.Blame = j.Spec.Stages[i].Retry.Blame(*o)
 	out.ShellCode = shellCode(o)
+	if mark := j.Shard(i, k).Cancel(); mark != nil && mark.Fence == a.Fence && o.End == task.EndCancelled {
+		out.Reason = task.CancelledBy(mark.By) + paste.Stored(o.Detail())
+	}
 	if o.End == task.EndExited {
 		out.ExitCode = new(o.ExitCode)
 		out.State = task.ShardFailed.String()

@@ -22,6 +22,9 @@ import (
 // they survive the loss of one machine ("two copies of a result", cli/tests/rules/LAWS.md). The files of a failed task get no second copy,
 // because that would delay the next attempt.
 func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace.FileSet) error {
+	if b.Cancelled {
+		return a.saveCancelled(ctx, w, b)
+	}
 	results := b.Files
 	m, measured := &meter{}, a.fetcher.sender.sent.measure()
 	ctx, done := a.watch(ctx, w, m, nil)
@@ -33,11 +36,7 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		a.room.awaitDelivery(ctx, task.TotalSize(results), m)
 	}
 	m.begin(task.Saving, results, 0)
-	places := make([]*task.File, len(results))
-	for i := range results {
-		places[i] = &results[i]
-	}
-	unpin, err := a.addAll(ctx, w, places, b)
+	unpin, err := a.addAll(ctx, w, placesOf(results), b)
 	defer unpin()
 	if err != nil {
 		return err
@@ -85,6 +84,24 @@ func (a *Attempts) Save(ctx context.Context, w *workspace.Workspace, b workspace
 		return context.Cause(ctx)
 	}
 	return err
+}
+
+// saveCancelled stores the files of a cancelled task as cache. It reports no progress, because that needs a lease.
+func (a *Attempts) saveCancelled(ctx context.Context, w *workspace.Workspace, b workspace.FileSet) error {
+	unpin, err := a.addAll(ctx, w, placesOf(b.Files), b)
+	defer unpin()
+	if err != nil {
+		return err
+	}
+	return b.Record(ctx, b.Files, nil)
+}
+
+func placesOf(all []task.File) []*task.File {
+	places := make([]*task.File, len(all))
+	for i := range all {
+		places[i] = &all[i]
+	}
+	return places
 }
 
 // largeResults is the size from which a second copy may delay a job.

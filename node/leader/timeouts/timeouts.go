@@ -60,11 +60,8 @@ func ExpireJobs(v *plan.View) []fsm.Command {
 func StopOrder(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopReason, grace task.Millis, ok bool) {
 	j := s.Jobs.BySeq(l.Seq)
 	grace = j.Spec.Stages[l.Ref.Stage].Lease.StopGrace
-	if j.Stops(l.Ref.Stage) {
-		return task.StopCancel, cmp.Or(j.CancelGrace, grace), true
-	}
-	if j.Stages[l.Ref.Stage].Stopping {
-		return task.StopCancel, grace, true
+	if reason, grace, ok := cancelOrder(j, l.Ref); ok {
+		return reason, grace, true
 	}
 	if n := s.Nodes.Get(l.Node); n.Draining && n.DrainUntil <= now && !j.Spec.IsExec() { // an exec ends with its target
 		return task.StopDrain, grace, true
@@ -73,6 +70,26 @@ func StopOrder(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopRe
 		return task.StopMove, grace, true
 	}
 	return "", 0, false
+}
+
+// cancelOrder is StopOrder for a shard that is cancelled: alone, with its job, or with its stage. The shortest grace period counts.
+func cancelOrder(j *fsm.Job, ref task.ShardRef) (reason task.StopReason, grace task.Millis, ok bool) {
+	own := j.Spec.Stages[ref.Stage].Lease.StopGrace
+	grace = own
+	if j.Stops(ref.Stage) {
+		grace = cmp.Or(j.CancelGrace, own)
+	}
+	stopsWithOthers := j.Stops(ref.Stage) || j.Stages[ref.Stage].Stopping
+	mark := j.Shard(ref.Stage, ref.Shard).Cancel()
+	switch {
+	case mark == nil:
+		return task.StopCancel, grace, stopsWithOthers
+	case stopsWithOthers:
+		return task.StopCancel, min(grace, cmp.Or(mark.Grace, own)), true
+	case mark.Grace == task.NoGrace: // it must not even save its results
+		return task.StopCancel, task.NoGrace, true
+	}
+	return task.StopCancelTask, cmp.Or(mark.Grace, own), true
 }
 
 // NextDrain returns the earliest time at which attempts on a draining node must stop.

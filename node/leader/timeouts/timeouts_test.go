@@ -103,3 +103,31 @@ func TestOldJobsAreCollectedByAgeAndByNumber(t *testing.T) {
 		t.Fatalf("%d", len(cs))
 	}
 }
+
+func TestTheShortestGraceOfACancelledTaskCounts(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofTask, ofJob, want task.Millis // ofJob is 0 if the job goes on
+		reason              task.StopReason
+	}{
+		"alone":            {ofTask: task.Second, want: task.Second, reason: task.StopCancelTask},
+		"killed":           {ofTask: task.NoGrace, want: task.NoGrace, reason: task.StopCancel},
+		"a job in a hurry": {ofTask: task.Minute, ofJob: task.Second, want: task.Second, reason: task.StopCancel},
+		"a patient job":    {ofTask: task.Second, ofJob: task.Minute, want: task.Second, reason: task.StopCancel},
+	} {
+		a := plantest.Node("a")
+		a.Level = fsm.Level
+		s := plantest.NewLedger(t, a)
+		plantest.Submit(t, s, "j", plantest.Job(plantest.Stage("s", 2, 300_000)))
+		fences := plantest.Apply(t, s, &fsm.Grant{Node: "a", Incarnation: 1, Job: "j", Shards: []int{0, 1}})[0].Fences
+		plantest.Apply(t, s, &fsm.CancelShards{Job: "j", Stage: "s", Shards: []task.Range{{}}, Grace: c.ofTask})
+		if _, _, ok := timeouts.StopOrder(s, s.Clock, s.Leases.Get(fences[1])); ok {
+			t.Errorf("%s: the other task must stop", name)
+		}
+		if c.ofJob > 0 {
+			plantest.Apply(t, s, &fsm.CancelJob{Job: "j", Grace: c.ofJob})
+		}
+		if reason, grace, _ := timeouts.StopOrder(s, s.Clock, s.Leases.Get(fences[0])); reason != c.reason || grace != c.want {
+			t.Errorf("%s: %q with a grace of %d", name, reason, grace)
+		}
+	}
+}

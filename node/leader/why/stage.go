@@ -282,6 +282,8 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 		}
 	}
 	switch {
+	case sh.WasCancelled():
+		return name + " is stopping the shard: " + task.CancelledBy(sh.Cancel().By)
 	case stopping && reason != "":
 		return name + " is stopping the shard: " + reason
 	case stopping:

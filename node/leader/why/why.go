@@ -168,6 +168,9 @@ func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 	if sh.State == task.ShardSucceeded && sh.Tries > 0 && unusualSuccess(sh) == "" { // a shard's history does not record attempts that exit with 0
 		return ending{how: "exit 0", on: e.Nodes.At(sh.Node).Name()}
 	}
+	if sh.WasCancelled() && sh.State.Done() {
+		return ending{how: task.CancelledBy(sh.Cancel().By)}
+	}
 	if sh.ChangedByBatch() {
 		return ending{how: ChangedByBatch}
 	}

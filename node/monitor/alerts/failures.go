@@ -106,7 +106,7 @@ func (l *scan) isNewFailure(j *fsm.Job) bool {
 // ended reports whether a job is stored, has ended, and is among those that unmended looks at. A retry that was cancelled has fixed nothing.
 func (l *scan) ended(id task.JobID) bool {
 	j := l.State.Jobs.Get(id)
-	return j != nil && j.State.Final() && j.State != task.JobCancelled && j.Seq >= l.oldestSeq
+	return j != nil && j.State.Final() && j.State != task.JobCancelled && !j.FailedOnlyByCancel() && j.Seq >= l.oldestSeq
 }
 
 // unmended returns for each name the latest failed job whose work has not succeeded since. The name alone does not say what the work
@@ -116,7 +116,7 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 	names := map[string]bool{}
 	for _, j := range l.finished {
 		switch {
-		case !hasFailed(j) || l.sleptThrough(j):
+		case !hasFailed(j) || l.sleptThrough(j) || l.failedOnlyByCancel(j):
 		case !j.Seen && j.Spec.Parent.Job == "": // a launcher fails with its child, and one alert is enough
 			failed, names[j.Spec.Name] = append(failed, j), true
 		}
@@ -144,6 +144,13 @@ func (l *scan) unmended() (out []fsm.FailedJob) {
 	return out
 }
 
+// failedOnlyByCancel reports whether a job has failed only because a person has cancelled tasks of it, or of the child that it has launched.
+func (l *scan) failedOnlyByCancel(j *fsm.Job) bool {
+	children := l.State.Jobs.Children(j)
+	passesItOn := j.State == task.JobFailed && len(children) > 0 && children[0].FailedOnlyByCancel()
+	return passesItOn || j.FailedOnlyByCancel()
+}
+
 // successes has the successful jobs by the keys of their work, and the latest of each schedule. A schedule stays the same work when it is edited.
 type successes struct {
 	byWork     map[repair.Key][]*fsm.Job
@@ -154,7 +161,7 @@ type successes struct {
 func (l *scan) successesOf(names map[string]bool) successes {
 	s := successes{map[repair.Key][]*fsm.Job{}, map[string]*fsm.Job{}}
 	for _, j := range l.finished {
-		if !names[j.Spec.Name] || !j.State.Successful() {
+		if !names[j.Spec.Name] || !j.State.Successful() || j.FailedOnlyByCancel() {
 			continue
 		}
 		for _, key := range l.works.of(j.Spec).Keys() {

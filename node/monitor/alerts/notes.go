@@ -83,7 +83,7 @@ func stuckJoin(l *scan) {
 func deadShards(l *scan) {
 	newer := map[string]bool{}
 	for _, j := range l.jobs {
-		if dead := j.Dead(); j.State == task.JobPartial && dead > 0 && !newer[j.Spec.Name] { // a job that failed has its own alert
+		if dead := j.Dead(); j.State == task.JobPartial && dead > 0 && !j.FailedOnlyByCancel() && !newer[j.Spec.Name] { // a job that failed has its own alert
 			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Uptime - j.EndedUptime, changes: l.hasLostSchedule(j), describe: func() (string, string) {
 				text := j.Spec.Name + " has " + wording.Count(dead, "failed shard")
 				if l.hasLostSchedule(j) {

@@ -13,7 +13,7 @@ var infoKinds = map[task.EventKind]bool{
 	task.EventNodeJoin: true, task.EventNodeOffline: true, task.EventNodeOnline: true, task.EventNodeDrain: true,
 	task.EventNodeYield: true, task.EventNodeResume: true, task.EventNodeLeave: true, task.EventNodeRemove: true,
 	task.EventTokenCreate: true, task.EventTokenUse: true, task.EventTokenRemove: true,
-	task.EventJobSubmit: true, task.EventJobState: true, task.EventJobCancel: true, task.EventJobRetry: true,
+	task.EventJobSubmit: true, task.EventJobState: true, task.EventJobCancel: true, task.EventShardCancel: true, task.EventJobRetry: true,
 	task.EventLeaseExpire: true, task.EventLeaseRefuse: true, task.EventShardState: true,
 	EventGap: true,
 }

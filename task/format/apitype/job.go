@@ -53,6 +53,10 @@ type JobView struct {
 	For string `json:"submitted_for,omitempty"`
 	// CancelledBy is empty if the cluster itself has stopped the job, or was below level 12.
 	CancelledBy string `json:"cancelled_by,omitempty"`
+	// AfterCancel is set only in the reply to a cancel, and only if it has something to say.
+	AfterCancel *AfterCancel `json:"after_cancel,omitempty"`
+	// ComingFiles is set only when a single job is requested. It leaves out the machines that do not answer.
+	ComingFiles []ComingFiles `json:"coming_files,omitempty"`
 	// CallersJob is the caller's newest job of this name. It is set only if the job was requested by its name, and is another person's.
 	CallersJob task.JobID `json:"callers_job,omitempty"`
 
@@ -209,6 +213,8 @@ type ShardView struct {
 	Skipped       task.JobID       `json:"skipped,omitempty"` // if the shard was skipped: the earlier job in which its shard_key succeeded
 	// Stopped is set if the shard's success may not be whole: why its task was told to stop before it exited with 0, or "pipe".
 	Stopped string `json:"finished_after_stop,omitempty"`
+	// CancelledBy is set if a person has cancelled this shard alone. It may still be stopping.
+	CancelledBy string `json:"cancelled_by,omitempty"`
 	// Batch is set if the shard has several items. Item is then the current one, or else the first.
 	Batch *BatchView `json:"batch,omitempty"`
 	// With items=1, a batch lists all its items, and a shard of a table names the cells of its rows.

@@ -44,6 +44,7 @@ var (
 	GetOutput     = route[None, Bytes]("GET /v1/jobs/{ref}/output")
 	GetOutputPage = route[None, OutputPage]("GET /v1/jobs/{ref}/stream")
 	ListShards    = route[None, List[ShardView]]("GET /v1/jobs/{ref}/shards")
+	CancelShards  = route[CancelShardsBody, CancelledShards]("POST /v1/jobs/{ref}/shards/cancel")
 	ListItems     = route[None, ItemList]("GET /v1/jobs/{ref}/items")
 	GetShard      = route[None, ShardView]("GET /v1/jobs/{ref}/shards/{stage}/{n}")
 	GetLog        = route[None, Bytes]("GET /v1/jobs/{ref}/shards/{stage}/{n}/attempts/{k}/log")

@@ -49,7 +49,8 @@ func (c *Codec) report(r *task.Report) {
 	Unsigned(c, &r.Fence)
 	c.Record(func() { c.outcome(&r.Outcome) })
 	c.Fields(&r.Outputs)
-	hasDeleted := len(r.Deleted) > 0 || r.NotBegun
+	hasNotBegun := r.NotBegun || r.FilesFollow
+	hasDeleted := len(r.Deleted) > 0 || hasNotBegun
 	hasWarnings := len(r.Warnings) > 0 || hasDeleted
 	hasDropped := r.Dropped != task.Dropped{} || hasWarnings
 	hasChanged := len(r.Changed) > 0 || hasDropped
@@ -76,8 +77,11 @@ func (c *Codec) report(r *task.Report) {
 	if c.readsMore() || hasDeleted {
 		c.Fields(&r.Deleted)
 	}
-	if c.readsMore() || r.NotBegun {
+	if c.readsMore() || hasNotBegun {
 		c.Fields(&r.NotBegun)
+	}
+	if c.readsMore() || r.FilesFollow {
+		c.Fields(&r.FilesFollow)
 	}
 }
 

@@ -163,17 +163,21 @@ func (w *Workspace) SaveFailed(ctx context.Context, c Carrier) error {
 	if !w.Facts {
 		return nil
 	}
-	var names []string
-	var notFound error
+	names, notFound := w.resultsOfFailure()
+	left, notRead := w.describeSome(names)
+	notSaved := c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true})
+	return w.unlessReported(cmp.Or(notSaved, notRead, notFound))
+}
+
+// resultsOfFailure returns the sorted names of the results that a task without success has left, and the first error.
+func (w *Workspace) resultsOfFailure() (names []string, notFound error) {
 	for _, pattern := range w.Results {
 		found, err := w.findResults(pattern, task.MaxResults-len(names))
 		names, notFound = append(names, found.Files...), cmp.Or(notFound, err)
 	}
 	made, untouched := w.cutUntouched(names)
 	passedOnByName := slices.DeleteFunc(untouched, func(name string) bool { return !slices.Contains(w.Results, name) })
-	left, notRead := w.describeSome(slices.Sorted(slices.Values(slices.Concat(made, passedOnByName))))
-	notSaved := c.Save(ctx, w, FileSet{Files: w.asTheTaskLeftThem(left), Final: true, Failed: true})
-	return w.unlessReported(cmp.Or(notSaved, notRead, notFound))
+	return slices.Sorted(slices.Values(slices.Concat(made, passedOnByName))), notFound
 }
 
 // findAll returns the sorted matches of all patterns, and the first error.

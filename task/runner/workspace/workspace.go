@@ -31,6 +31,8 @@ type FileSet struct {
 	Failed  bool            // the task has failed, so the files are no results
 	LeftOut []task.Omission // what the patterns of the results left out
 	Reports bool            // the files are reports, and no results
+	// Cancelled is true if the task was cancelled, and its attempt has no lease any more. It needs Failed and Record.
+	Cancelled bool
 	// Untouched is true if the files are common inputs that the task has not written.
 	Untouched bool
 	// Checkpoint is true if the files are those of a checkpoint. It needs Record. A file that has a checksum is known to be unchanged.

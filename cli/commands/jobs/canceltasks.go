@@ -1,0 +1,174 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/terminal/screen"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/async"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// This file has the part of cancel that stops single tasks.
+
+// findTasksToCancel fills in a target of the form JOB/STAGE/N, and returns the error with which the cluster would refuse it.
+func findTasksToCancel(ctx context.Context, c *command.Call, t *cancelTarget) error {
+	j, ref, err := findJob(ctx, c, t.typed)
+	if err != nil {
+		return err
+	}
+	if len(ref.Shards) == 0 { // the name of the stage is a number
+		return namesNoTask(c, t.typed)
+	}
+	t.job = j
+	t.part = apitype.CancelShardsBody{Stage: ref.Stage, Shards: ref.Shards}
+	err = t.look(ctx, c)
+	if apitype.UnknownRequest(err) { // the request has reached an older node
+		if problem := c.API.Unsupported(ctx, task.CancellingTasks); problem != nil {
+			return problem
+		}
+	}
+	return err
+}
+
+// look asks what has become of the tasks, and changes nothing.
+func (t *cancelTarget) look(ctx context.Context, c *command.Call) error {
+	tasks, err := c.API.Write(ctx, apitype.CancelShards.At(t.job.ID).Set("dry_run", "1").With(t.part))
+	if err == nil {
+		t.tasks = tasks
+	}
+	return err
+}
+
+func cancelTasks(ctx context.Context, c *command.Call, t *cancelTarget, q url.Values) (err error) {
+	t.tasks, err = c.API.Write(ctx, apitype.CancelShards.At(t.job.ID).Where(q).With(t.part))
+	if err != nil {
+		return err
+	}
+	t.after.ColleaguesJob = t.tasks.ColleaguesJob
+	return sayTasks(c, t.tasks)
+}
+
+// sayTasks tells a person what has become of the tasks, with one line for each outcome.
+func sayTasks(c *command.Call, v *apitype.CancelledShards) error {
+	if c.Screen.ForPrograms() {
+		return nil
+	}
+	answer := screen.Answer{Value: v}
+	add := func(tasks []task.Range, item, one, several string) {
+		if len(tasks) == 0 {
+			return
+		}
+		fate := several
+		if countNumbers(tasks) == 1 {
+			fate = one
+		}
+		answer.Names = append(answer.Names, tasksRef(v, tasks))
+		answer.Head = append(answer.Head, fmt.Sprintf("%s %s%s %s", v.Name, tasksRef(v, tasks), screen.Optional(" (%s)", screen.OneLine(item)), fate))
+	}
+	add(v.Stopping, v.Item, "is stopping", "are stopping")
+	add(v.Cancelled, v.Item, "is cancelled", "are cancelled")
+	add(v.Succeeded, "", "has succeeded, and stays so", "have succeeded, and stay so")
+	add(v.Ended, "", "had already ended without success", "had already ended without success")
+	return c.Screen.Show(answer)
+}
+
+// tasksRef returns a reference such as j7k2xz/main/3,10-19.
+func tasksRef(v *apitype.CancelledShards, tasks []task.Range) string {
+	return fmt.Sprintf("%s/%s/%s", v.Job, v.Stage, shardQuery(task.Ref{Shards: tasks}).Get("shards"))
+}
+
+func countNumbers(ranges []task.Range) (n int64) {
+	for _, r := range ranges {
+		n += int64(r.Last - r.First + 1)
+	}
+	return n
+}
+
+// noteAfterTasks says what else the cancel of some tasks means: for their items, their stage and their files.
+func noteAfterTasks(c *command.Call, t *cancelTarget) {
+	v := t.tasks
+	hit := slices.Concat(v.Stopping, v.Cancelled)
+	if len(hit) == 0 {
+		return
+	}
+	slices.SortFunc(hit, func(a, b task.Range) int { return a.First - b.First })
+	if v.Items > countNumbers(hit) {
+		c.Report.Note("lanjobs: %s fail with that, because a batch fails whole unless its task takes one item at a time.", wording.Count(int(v.Items), "item"))
+	}
+	isCleanup := slices.ContainsFunc(t.job.Stages, func(st apitype.StageView) bool { return st.Name == v.Stage && st.Cleanup })
+	if isCleanup {
+		c.Report.Note("lanjobs: %s is a cleanup stage, so what it was to restore may stay undone.", v.Stage)
+	}
+	if v.MostSuccesses < v.NeededSuccesses {
+		c.Report.Note("lanjobs: stage %s can no longer succeed: it needs %d successful, and can have at most %d. %s",
+			v.Stage, v.NeededSuccesses, v.MostSuccesses, waysOn(t.job, v, hit))
+	}
+	if v.KeepsFiles {
+		noteKeptFiles(c, paste.Command("lanjobs get %s --failed", tasksRef(v, hit)))
+	}
+}
+
+// waysOn returns the commands after which a stage can succeed again.
+func waysOn(j *apitype.JobView, v *apitype.CancelledShards, hit []task.Range) string {
+	again := "To try again: "
+	if len(v.Stopping) > 0 {
+		again = "To try again after the stop: "
+	}
+	again += paste.Command("lanjobs retry %s", tasksRef(v, hit))
+	if v.MostSuccesses == 0 {
+		return again
+	}
+	setting := fmt.Sprintf("success.at_least=%d", v.MostSuccesses)
+	if len(j.Stages) > 1 {
+		setting = "stages." + v.Stage + "." + setting
+	}
+	return again + " · to go on without: " + paste.Command("lanjobs retry %s --update --set %s", j.ID, setting)
+}
+
+// stopPoll is how often a command asks whether cancelled tasks have ended, or their files have arrived.
+const stopPoll = 200 * time.Millisecond
+
+// awaitTasks waits until the cancelled tasks have ended, and says how those that were stopping have. The rest of their job goes on.
+func awaitTasks(ctx context.Context, c *command.Call, t *cancelTarget) error {
+	first := t.tasks
+	if len(first.Stopping) == 0 {
+		return nil
+	}
+	for len(t.tasks.Stopping) > 0 {
+		async.Sleep(ctx, c.Clock, stopPoll) // if ctx has ended, the request fails
+		if err := t.look(ctx, c); err != nil {
+			stopping := tasksRef(t.tasks, t.tasks.Stopping)
+			hint := "To kill it at once: " + paste.Command("lanjobs cancel %s --grace 0", stopping)
+			return await.EndedEarly(ctx, c, err, stopping+" is still stopping", hint)
+		}
+	}
+	if c.Screen.Format == "name" { // each name has been printed
+		return nil
+	}
+	ended := *t.tasks
+	ended.Cancelled = intersect(ended.Cancelled, first.Stopping)
+	ended.Succeeded = intersect(ended.Succeeded, first.Stopping)
+	ended.Ended = nil
+	return sayTasks(c, &ended)
+}
+
+// intersect returns the numbers that are in both sorted lists.
+func intersect(a, b []task.Range) (both []task.Range) {
+	for _, x := range a {
+		for _, y := range b {
+			if r := (task.Range{First: max(x.First, y.First), Last: min(x.Last, y.Last)}); r.First <= r.Last {
+				both = append(both, r)
+			}
+		}
+	}
+	return both
+}

@@ -1,0 +1,137 @@
+package commands
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"lanjobs/cli/terminal/exit"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/transport/apitest"
+)
+
+// machineWithList has the job list with three tasks. A cancelled task of it is stopping until the returned flag is set.
+func machineWithList(t *testing.T) (b *fakeMachine, hasEnded *bool) {
+	b, hasEnded = newFakeMachine(t), new(bool)
+	j := b.api.add(task.Spec{Name: "list", Stages: []task.StageSpec{{Name: "main", Shards: 3}}})
+	b.api.Handle(apitype.CancelShards, func(r *http.Request) (apitype.CancelledShards, error) {
+		named := apitest.BodyOf(apitype.CancelShards, r).Shards
+		v := apitype.CancelledShards{Job: j.view.ID, Name: "list", Stage: "main", Items: 1, MostSuccesses: 2, NeededSuccesses: 3, KeepsFiles: true}
+		if named[0].Last > 2 {
+			return v, task.NewProblem(task.ErrNotFound, "it does not exist", "")
+		}
+		if *hasEnded {
+			v.Cancelled = named
+		} else {
+			v.Stopping = named
+		}
+		return v, nil
+	})
+	return b, hasEnded
+}
+
+func TestCancelOfATaskNamesTheWaysOn(t *testing.T) {
+	b, _ := machineWithList(t)
+	b.expect(exit.Done, "cancel", "list/1")
+	b.wants("stdout", b.out.String(), "j000001/main/1 is stopping")
+	for _, step := range []string{"retry j000001/main/1", "retry j000001 --update --set success.at_least=2", "get j000001/main/1 --failed"} {
+		b.wants("stderr", b.err.String(), "lanjobs "+step)
+	}
+}
+
+func TestCancelChecksAllOperandsFirst(t *testing.T) {
+	for wrong, code := range map[string]int{"list/main/9": exit.NotFound, "list/other/0": exit.NotFound, "list/main": exit.BadUsage, "list/main/0#1": exit.BadUsage} {
+		b, _ := machineWithList(t)
+		b.expect(code, "cancel", "--yes", "list", "list/main/0", wrong)
+		changes := func(r apitest.Request) bool { return r.Method != "GET" && !strings.Contains(r.Query, "dry_run=1") }
+		if i := slices.IndexFunc(b.api.Requests, changes); i >= 0 {
+			t.Errorf("%s: %+v", wrong, b.api.Requests[i])
+		}
+	}
+}
+
+func TestCancelWaitsForTheTaskAndNotForItsJob(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, hasEnded := machineWithList(t)
+		b.expect(exit.TimedOut, "cancel", "list/main/1", "--wait", "--timeout", "5s")
+		b.api.changeAfter(time.Minute, func() { *hasEnded = true })
+		b.expect(exit.Done, "cancel", "list/main/1", "--wait", "-o", "json")
+		var v apitype.CancelledShards
+		if err := json.Unmarshal([]byte(b.out.String()), &v); err != nil || len(v.Cancelled) != 1 || len(v.Stopping) > 0 {
+			t.Errorf("%v\n%s", err, b.out)
+		}
+	})
+}
+
+func TestAnOlderNodeRefusesTheCancelOfATask(t *testing.T) {
+	b := newFakeMachine(t)
+	j := b.api.add(task.Spec{Name: "list", Stages: []task.StageSpec{{Name: "main", Shards: 3}}})
+	b.api.view.Level = task.CancellingTasks.Level - 1
+	b.api.view.Nodes[0].Version = "0.11.0"
+	b.expect(exit.Conflict, "cancel", "list/main/1")
+	b.wants("stderr", b.err.String(), "cancelling single tasks needs a newer lanjobs")
+	if j.view.State.Final() {
+		t.Error("the whole job is cancelled")
+	}
+}
+
+func TestCancelOfANameNamesTheOwnerAndTheOtherJobs(t *testing.T) {
+	b := newFakeMachine(t)
+	j := b.api.add(task.Spec{Name: "fit"})
+	j.view.By = colleague
+	j.view.AfterCancel = &apitype.AfterCancel{ColleaguesJob: true, OwnNamesakes: []task.JobID{"j000007", "j000005"}, OtherNamesakes: 1}
+	b.expect(exit.Done, "cancel", "fit")
+	for _, want := range []string{"ben@pc", "2 other jobs", "lanjobs cancel --yes j000007 j000005", "1 job called fit of other people"} {
+		b.wants("stderr", b.err.String(), want)
+	}
+	if b.expect(exit.Done, "cancel", "j000001"); strings.Contains(b.err.String(), "j000007") {
+		t.Errorf("an id means one job: %s", b.err)
+	}
+	if b.expect(exit.Done, "cancel", "fit", "-q"); b.err.String() != "" {
+		t.Errorf("-q prints %s", b.err)
+	}
+}
+
+func TestGetWaitsForTheFilesOfCancelledTasksButNotForEver(t *testing.T) {
+	for copyTakes, want := range map[time.Duration]time.Duration{time.Minute: time.Minute, 0: task.MaxKeepTime.Duration()} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newFakeMachine(t)
+			j := b.api.add(task.Spec{Name: "train", Stages: []task.StageSpec{{Name: "main", Shards: 2}}})
+			j.view.State = task.JobCancelled
+			j.view.HasResults = true
+			j.view.ComingFiles = []apitype.ComingFiles{{Stage: "main", Shard: 1, NodeName: "nas"}}
+			b.api.ReplyJSON(apitype.ListResults, `{"items": []}`)
+			if copyTakes > 0 {
+				b.api.changeAfter(copyTakes, func() { j.view.ComingFiles = nil })
+			}
+			began := time.Now()
+			b.expect(exit.NotFound, "get", "train/main/0", "--failed")
+			b.expect(exit.NotFound, "get", "train")
+			if waited := time.Since(began); waited > time.Second {
+				t.Errorf("other files have waited %s", waited)
+			}
+			b.expect(exit.NotFound, "get", "train", "--failed")
+			b.wants("stderr", b.err.String(), "stored on nas")
+			if waited := time.Since(began); waited < want || waited > want+2*time.Second {
+				t.Errorf("it has waited %s, want %s", waited, want)
+			}
+		})
+	}
+}
+
+func TestRootIsToldWhoseJobItCancels(t *testing.T) {
+	for sudoUser, isTold := range map[string]bool{"": true, "anna": true, "ben": false} {
+		b := newFakeMachine(t)
+		b.root = true
+		b.env["SUDO_USER"] = sudoUser
+		b.api.add(task.Spec{Name: "fit"}).view.By = colleague
+		if b.expect(exit.Done, "cancel", "fit"); strings.Contains(b.err.String(), "ben@pc") != isTold {
+			t.Errorf("sudo by %q: %q", sudoUser, b.err)
+		}
+	}
+}

@@ -1,0 +1,173 @@
+package fsm
+
+import (
+	"errors"
+	"testing"
+
+	"lanjobs/task"
+)
+
+func cancelShards(job string, first, last int) *CancelShards {
+	return &CancelShards{Job: task.JobID(job), Stage: "main", Shards: []task.Range{{First: first, Last: last}}, By: "anna@pc (c1f3)"}
+}
+
+// cancelledTasks adds a job with a task that was cancelled while it waited, and two that were stopped. The files of one have arrived.
+func (w laterWork) cancelledTasks() {
+	st := stage("main", 4)
+	st.Results = []string{"*"}
+	w.must(submit("jstopped", st))
+	first, second := *w.lease("jstopped", 0), *w.lease("jstopped", 1)
+	w.must(cancelShards("jstopped", 0, 2))
+	w.must(cancelledWithFiles(&first), cancelledWithFiles(&second))
+	w.must(&KeepFiles{Ref: first.Ref, Fence: first.Fence, Files: []task.File{file("log", "1")}, Problem: "no room"})
+	w.must(&CancelJob{Job: "jstopped"})
+	w.must(submit("jreplaced", st), &CancelJob{Job: "jreplaced", Automatic: true})
+}
+
+// withTasks returns a ledger in which the first shard of the job "j1" is assigned, and the fence of that lease.
+func withTasks(t *testing.T, st task.StageSpec) (*ledger, task.Fence) {
+	l := newLedger(t)
+	l.ok(0, newest("a"), submit("j1", st))
+	return l, l.one("j1", 0, 0)
+}
+
+func TestACancelledTaskFailsHoweverItsAttemptEnds(t *testing.T) {
+	reported := func(o task.Outcome) func(*ledger, task.Fence) {
+		return func(l *ledger, fence task.Fence) { l.endAs(fence, o) }
+	}
+	for name, end := range map[string]func(*ledger, task.Fence){
+		"the cancel":   reported(task.Outcome{End: task.EndCancelled, Signal: 15}),
+		"a drain":      reported(task.Outcome{End: task.EndDrained}),
+		"a failure":    reported(task.Outcome{End: task.EndExited, ExitCode: 1}),
+		"exit code 75": reported(task.Outcome{End: task.EndExited, ExitCode: task.TempFail}),
+		"a lack":       reported(task.Outcome{End: task.EndUnmet, Lacks: task.Need{Kind: task.NeedDisk}}),
+		"a give-back":  func(l *ledger, fence task.Fence) { l.ok(0, &GiveBack{Node: "a", Fences: []task.Fence{fence}}) },
+		"a restart":    func(l *ledger, _ task.Fence) { l.ok(0, nodeAt("a", 2, Level)) },
+		"an expiry": func(l *ledger, fence task.Fence) {
+			for l.s.Leases.Get(fence) != nil {
+				l.ok(MaxElapsed, &Expire{Fences: []task.Fence{fence}})
+			}
+		},
+	} {
+		l, fence := withTasks(t, stage("main", 2))
+		l.ok(0, cancelShards("j1", 0, 0))
+		if l.s.Leases.Get(fence) == nil {
+			t.Fatalf("%s: the lease has ended before the task", name)
+		}
+		end(l, fence)
+		sh, st := l.shard("j1", 0, 0), &l.s.Jobs.Get("j1").Stages[0]
+		if sh.State != task.ShardFailed || !sh.WasCancelled() || sh.Fails+sh.Losses > 0 || len(st.Failures) > 0 {
+			t.Errorf("%s: %+v, failures %+v", name, sh, st.Failures)
+		}
+		if other := l.shard("j1", 0, 1); other.State != task.ShardPending {
+			t.Errorf("%s: the other task is %s", name, other.State)
+		}
+	}
+}
+
+func TestATaskThatSucceedsWhileItIsCancelledStaysSo(t *testing.T) {
+	l, fence := withTasks(t, stage("main", 1))
+	l.ok(0, cancelShards("j1", 0, 0))
+	l.ok(0, exit("j1", 0, 0, fence, 0))
+	l.ok(0, cancelShards("j1", 0, 0))
+	if sh := l.shard("j1", 0, 0); sh.State != task.ShardSucceeded || sh.WasCancelled() {
+		t.Errorf("%+v", sh)
+	}
+}
+
+func TestOnlyARetryStartsACancelledTask(t *testing.T) {
+	l, _ := withTasks(t, stage("main", 3))
+	cancel := cancelShards("j1", 1, 2)
+	cancel.RequestID = "first"
+	if _, events := l.do(0, cancel); !hasReason(events, "cancelled by anna@pc") {
+		t.Errorf("%+v", events)
+	}
+	if fences := l.ok(0, grant("j1", 0, 1))[0].Fences; fences[0] != 0 {
+		t.Fatal("it starts")
+	}
+	l.ok(0, &RetryJob{Job: "j1", Stage: "main", Shards: []task.Range{{First: 1, Last: 1}}})
+	l.ok(0, cancel) // a delayed duplicate
+	l.endAs(l.one("j1", 0, 1), task.Outcome{End: task.EndDrained})
+	if retried, other := l.shard("j1", 0, 1), l.shard("j1", 0, 2); retried.State != task.ShardPending || other.State != task.ShardFailed {
+		t.Errorf("the retried task is %s, the other %s", retried.State, other.State)
+	}
+}
+
+func TestARefusedCancelStopsNothing(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, newest("a"), submit("j1", stage("main", 2), stage("later", 1, "main")))
+	old := l.one("j1", 0, 0)
+	l.endAs(old, task.Outcome{End: task.EndDrained})
+	l.one("j1", 0, 0)
+	stale, unopened := cancelShards("j1", 0, 0), cancelShards("j1", 0, 0)
+	stale.Fence = old
+	unopened.Stage = "later"
+	for c, want := range map[*CancelShards]error{
+		stale: task.ErrConflict, unopened: task.ErrConflict, cancelShards("j1", 0, 2): task.ErrInvalid, {Job: "j1", Stage: "main"}: task.ErrInvalid,
+	} {
+		before := l.s.Jobs.Get("j1").Stages[0].Counts
+		results, _ := l.do(0, c)
+		if results[0].Err == nil || !errors.Is(results[0].Err, want) || l.shard("j1", 0, 0).WasCancelled() || l.s.Jobs.Get("j1").Stages[0].Counts != before {
+			t.Errorf("%+v: %v", c, results[0].Err)
+		}
+	}
+}
+
+func TestCancelledTasksNeverSetOffFailFast(t *testing.T) {
+	st := stage("main", 10)
+	st.Retry.Attempts = 1
+	st.Success = task.Success{Count: 9, FailFast: true}
+	l, fence := withTasks(t, st)
+	l.ok(0, cancelShards("j1", 8, 9))
+	l.ok(0, exit("j1", 0, 0, fence, 1))
+	if got := l.shard("j1", 0, 1).State; got != task.ShardPending {
+		t.Fatalf("after a tolerated failure, the next task is %s", got)
+	}
+	l.ok(0, exit("j1", 0, 1, l.one("j1", 0, 1), 1))
+	if got := l.shard("j1", 0, 2).State; got != task.ShardCancelled {
+		t.Errorf("after two failures, the next task is %s", got)
+	}
+}
+
+func TestACancelHitsOnlyTheCurrentItemOfABatch(t *testing.T) {
+	l, fence := startBatch(t, batchStage(9, 9), 3)
+	l.ok(0, cancelShards("j1", 0, 0))
+	j := l.s.Jobs.Get("j1")
+	if most, needed := j.BestOutcome(0); j.CancelledItems(0, 0) != 1 || most != 8 || needed != 9 {
+		t.Errorf("%d items are hit; %d of %d can succeed", j.CancelledItems(0, 0), most, needed)
+	}
+	if item := l.ok(0, next(0, 0, fence, 4))[0].Item; l.s.Jobs.Get("j1").CurrentPosition(0, 0) != 3 {
+		t.Errorf("the cancelled task has taken %s", item)
+	}
+	l.endAs(fence, task.Outcome{End: task.EndCancelled})
+	if got, want := l.parts(0), "0-2 succeeded 0, 3-3 failed 0, 4-8 pending 0"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+func TestCancelledTasksAloneAreNoFailingJob(t *testing.T) {
+	for code, want := range map[int]int{0: 0, 1: 1} {
+		st := stage("main", 2)
+		st.Retry.Attempts = 1
+		l, fence := withTasks(t, st)
+		l.ok(0, cancelShards("j1", 1, 1))
+		l.ok(0, exit("j1", 0, 0, fence, code))
+		if state := l.s.Jobs.Get("j1").State; state != task.JobFailed || len(l.s.Alerts.Failing) != want {
+			t.Errorf("exit %d: the job is %s; failing: %+v", code, state, l.s.Alerts.Failing)
+		}
+	}
+}
+
+func TestTheTaskOfALauncherTakesItsChildAlong(t *testing.T) {
+	l := withLauncher(t)
+	l.ok(0, &SetQueue{Name: task.DefaultQueue, Max: new(0), PerMachine: new(0)})
+	p := l.launch("run")
+	l.ok(0, childOf(p, "work"))
+	c := cancelShards("run", 0, 0)
+	c.Stage = l.s.Jobs.Get("run").Spec.Stages[0].Name
+	l.ok(0, c)
+	l.endAs(p.Fence, task.Outcome{End: task.EndCancelled})
+	if child := l.s.Jobs.Get("work"); child.State != task.JobCancelled || child.CancelledBy != c.By {
+		t.Errorf("the child is %s, by %q", child.State, child.CancelledBy)
+	}
+}
