@@ -392,6 +392,7 @@ func (x *Extra) endAttempt() {
 	x.Pace = nil
 	x.Taken = nil
 	x.GPUs = nil
+	x.Limits = nil
 }
 
 // failureReason explains why a shard has failed permanently.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // This file keeps shard_key from hiding unfinished work. A skipped shard normally gives a shards.from stage no items, because the job that
@@ -110,7 +111,8 @@ func (b *backlog) addFormer(seq int) {
 
 // checkBacklogs returns an error if a retry would repeat items that another job has taken over. plan is that of the retry.
 func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Problem {
-	if c.All || c.recreatesFiles(j) { // these ask for finished work to be done again
+	sparesRunningJobs := c.rerunsByNumber() && s.Nodes.allHave(task.RerunByNumber)
+	if (c.All || c.recreatesFiles(j)) && !sparesRunningJobs { // these ask for finished work to be done again
 		return nil
 	}
 	repeatsItems := false // in this stage or after it
@@ -123,26 +125,32 @@ func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Pro
 		if !repeatsItems {
 			continue
 		}
-		if other := s.backlogTakenBy(j, later); other != "" {
-			return problemf(task.ErrConflict, "Run the job again instead. It does only what is unfinished.",
-				"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", other, spec.Name, j.ID)
+		for _, other := range s.backlogsTakenBy(j, later) {
+			if !sparesRunningJobs {
+				return problemf(task.ErrConflict, "Run the job again instead. It does only what is unfinished.",
+					"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", other, spec.Name, j.ID)
+			}
+			if taker := s.Jobs.Get(other); taker != nil && !taker.State.Final() {
+				return problemf(task.ErrConflict, "Wait for that job first: "+paste.Command("lanjobs wait %s", other),
+					"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice at once", other, spec.Name, j.ID)
+			}
 		}
 	}
 	return nil
 }
 
-// backlogTakenBy returns a job that has taken over a backlog of a job's shards.from stage, or "".
-func (s *State) backlogTakenBy(j *Job, later int) task.JobID {
+// backlogsTakenBy returns the job that has taken over each backlog of a job's shards.from stage, as far as one has.
+func (s *State) backlogsTakenBy(j *Job, later int) (takers []task.JobID) {
 	spec := &j.Spec.Stages[later]
 	from, _ := source(&j.Spec.Spec, spec)
 	for k := range j.Stages[from].Len() {
 		b, _ := s.Keys.backlog(j.ShardKey(from, k), spec.Name, s.Uptime)
 		isFormer := b.FormerStart <= j.Seq && j.Seq < b.FormerEnd && b.Job != j.ID
 		if isFormer && j.Shard(from, k).State == task.ShardSucceeded {
-			return b.Job
+			takers = append(takers, b.Job)
 		}
 	}
-	return ""
+	return takers
 }
 
 // settleBacklogs notes with each key of an ended job which lines of its shard are unfinished.

@@ -120,7 +120,7 @@ func TestRetryKeepsTheFilesOfACheckpointUnlessFromTheStart(t *testing.T) {
 	for fromStart, want := range map[bool][]int{false: {0}, true: nil} {
 		var resuming []int
 		retry := &RetryJob{Job: "j1", All: true, FromStart: fromStart}
-		retry.EachResuming(l.s, l.s.Jobs.Get("j1"), func(_, shard int) { resuming = append(resuming, shard) })
+		l.plan(retry).EachResuming(func(_, shard int) { resuming = append(resuming, shard) })
 		if !slices.Equal(resuming, want) {
 			t.Errorf("from the start is %v: the shards %v resume", fromStart, resuming)
 		}

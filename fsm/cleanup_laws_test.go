@@ -112,7 +112,11 @@ func holdingsOf(st Stage) (h holdings) {
 
 // retryAsAnnounced is the law "a retry keeps its word". It reports whether the retry was accepted.
 func (y *story) retryAsAnnounced(c *RetryJob) bool {
-	repeats, refusal := c.Preview(y.s, y.job())
+	var repeats []Repeat
+	plan, refusal := c.Plan(y.s, y.job())
+	if refusal == nil {
+		repeats = plan.Repeats()
+	}
 	before := task.Map(y.job().Stages, holdingsOf)
 	wasAside := task.Map(y.job().Stages, func(st Stage) bool { return len(st.Kept) > 0 })
 	finished := y.finishedInputs()

@@ -197,6 +197,8 @@ func writeCompat(t *testing.T, dir string) {
 	later.hurried()
 	later.exec()
 	later.cancelledTasks()
+	later.lengthened()
+	later.judgedAgain()
 	later.startsOnce()
 	later.obstacles()
 	later.scripts()

@@ -156,8 +156,9 @@ type Extra struct {
 
 	Earlier *EarlierCheckpoint `wire:"later"` // nil unless Checkpoint is the save at a stop
 
-	Cancel *Cancel      `wire:"later"` // see Shard.Cancel
-	Coming *ComingFiles `wire:"later"` // nil unless the files of a cancelled attempt have yet to arrive
+	Cancel *Cancel          `wire:"later"` // see Shard.Cancel
+	Coming *ComingFiles     `wire:"later"` // nil unless the files of a cancelled attempt have yet to arrive
+	Limits *task.TimeLimits `wire:"later"` // see Shard.OwnLimits
 }
 
 // write records a task's accepted request to set an output or a key. A duplicate of the request gets the same version number in

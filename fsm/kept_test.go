@@ -188,7 +188,7 @@ func TestSomeStagesKeepNoShard(t *testing.T) {
 		l := newListJob(t, "a", stages...)
 		l.work()
 		l.finish("j1", 2, 0)
-		repeats, _ := listAgain().Preview(l.s, l.job())
+		repeats := l.plan(listAgain()).Repeats()
 		l.ok(0, listAgain())
 		l.list("a")
 		if got := l.describe(); got != "0:a" || repeats[0].Obstacle != want {

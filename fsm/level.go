@@ -86,6 +86,9 @@ func (s *State) NeededLevel() int {
 		if level < task.RevivedFiles.Level && j.hasShard((*Shard).storesRevivedFiles) {
 			level = task.RevivedFiles.Level
 		}
+		if level < task.LongerLimits.Level && j.hasShard((*Shard).storesLimits) {
+			level = task.LongerLimits.Level
+		}
 		if len(j.Warnings) > 0 {
 			level = max(level, Warnings.Level)
 		}

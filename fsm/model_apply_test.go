@@ -375,7 +375,7 @@ func (m *model) retry(c *RetryJob) bool {
 	if j == nil || j.acts[c.RequestID] {
 		return j != nil
 	}
-	if j.cancelling && !j.final || c.All && !j.final || c.Stage != "" && j.spec.Stage(c.Stage) < 0 {
+	if j.cancelling && !j.final || c.All && !j.final && (len(c.Shards) == 0 || !j.orderly) || c.Stage != "" && j.spec.Stage(c.Stage) < 0 {
 		return false
 	}
 	for i := range j.stages {
@@ -393,18 +393,32 @@ func (m *model) retry(c *RetryJob) bool {
 			remake = remake || c.Shards[0] == task.Range{First: k, Last: k} && sh.state == "done" && sh.results
 		}
 	}
+	spec := j.spec
+	if c.Spec != nil {
+		spec = m.specOf(&SubmitJob{Spec: c.Spec})
+	}
+	if spec == nil {
+		return false
+	}
+	judged, isLowered := j.judgedAgain(c, spec) // the selection of an update that lowers success.at_least
+	if c.Spec != nil && !isLowered && !j.takes(spec) {
+		return false
+	}
 	any := false
 	for i := range j.stages {
 		some[i] = map[int]bool{}
+		for _, k := range judged[i] {
+			some[i][k], any = true, true
+		}
 		st := &j.stages[i]
 		never := st.cancelled && len(st.shards) == 0 // the stage was cancelled before it got any shards
-		if (st.none == "bad" || never) && (c.Stage == "" || c.Stage == j.spec.Stages[i].Name) {
+		if !isLowered && (st.none == "bad" || never) && (c.Stage == "" || c.Stage == j.spec.Stages[i].Name) {
 			some[i][noShard], any = true, true
 		}
 		state, _ := j.class(i)
 		for k, sh := range j.stages[i].shards {
 			waits := state == "open" && sh.state == "pending" && sh.due > m.clock
-			in := len(c.Shards) == 0
+			in := len(c.Shards) == 0 && !isLowered
 			for _, r := range c.Shards {
 				in = in || r.First <= k && k <= r.Last
 			}
@@ -420,7 +434,10 @@ func (m *model) retry(c *RetryJob) bool {
 			up = up || b
 		}
 		repeatsItems := j.spec.Stages[i].ShardsFrom != "" && (whole[i] || len(some[i]) > 0)
-		if repeatsItems && !c.All && !remake && m.hasHeir(c.Job, i) {
+		if repeatsItems && !c.All && !remake && len(m.heirs(c.Job, i)) > 0 {
+			return false
+		}
+		if repeatsItems && c.All && len(c.Shards) > 0 && j.orderly && slices.ContainsFunc(m.heirs(c.Job, i), m.isUnfinished) {
 			return false
 		}
 		when := j.spec.Stages[i].When
@@ -429,12 +446,12 @@ func (m *model) retry(c *RetryJob) bool {
 			return false
 		}
 	}
-	spec := j.spec
-	if c.Spec != nil {
-		spec = m.specOf(&SubmitJob{Spec: c.Spec})
-	}
-	if spec == nil || c.Spec != nil && !j.takes(spec) || !any && (j.final || reflect.DeepEqual(spec, j.spec)) {
+	lengthens := c.Spec != nil && j.getsLongerLimits(spec)
+	if !any && !lengthens && (j.final || reflect.DeepEqual(spec, j.spec)) {
 		return false
+	}
+	if c.Spec != nil {
+		j.noteLimits(spec)
 	}
 	if sc := m.schedules[j.schedule]; sc != nil && j.final && j.orderly && sc.spec.Schedule.Overlap != task.OverlapAllow && len(m.runs(j.schedule)) > 0 {
 		j.turn = TurnAwaited

@@ -90,8 +90,8 @@ func (m *model) takeBacklog(id task.JobID, key, stage string) []string {
 	return b.lines
 }
 
-// hasHeir reports whether another job has taken over lines of a stage, or of one before it.
-func (m *model) hasHeir(id task.JobID, stage int) bool {
+// heirs returns the other jobs that have taken over lines of a stage, or of one before it.
+func (m *model) heirs(id task.JobID, stage int) (heirs []task.JobID) {
 	j := m.jobs[id]
 	for _, spec := range j.spec.Stages[:stage+1] {
 		name, _, _ := strings.Cut(spec.ShardsFrom, ".")
@@ -102,12 +102,14 @@ func (m *model) hasHeir(id task.JobID, stage int) bool {
 				continue
 			}
 			if slices.Min(b.former) <= j.number && j.number <= slices.Max(b.former) {
-				return true
+				heirs = append(heirs, b.job)
 			}
 		}
 	}
-	return false
+	return heirs
 }
+
+func (m *model) isUnfinished(id task.JobID) bool { return m.jobs[id] != nil && !m.jobs[id].over() }
 
 // settleBacklogs leaves the open lines of an ended job with its keys.
 func (m *model) settleBacklogs(id task.JobID) {

@@ -122,6 +122,7 @@ type mShard struct {
 	seq                          uint64
 	data                         string
 	earlier                      mEarlier
+	limits                       mLimits
 	outputs                      map[string]string
 	results                      bool
 	reported                     map[task.Fence]task.NodeID
@@ -450,6 +451,9 @@ func (m *mJob) compare(j *Job) error {
 		}
 		for k, sh := range m.stages[i].shards {
 			if err := m.compareShard(j, i, k); err != nil {
+				return fmt.Errorf("stage %d shard %d: %w", i, k, err)
+			}
+			if err := m.compareLimits(j, i, k); err != nil {
 				return fmt.Errorf("stage %d shard %d: %w", i, k, err)
 			}
 			if err := sh.compare(j.Shard(i, k)); err != nil {

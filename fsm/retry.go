@@ -39,36 +39,14 @@ func (c *RetryJob) apply(s *State) Result {
 	if done != nil {
 		return *done
 	}
-	problem = cmp.Or(refuseExecRetry(j), c.check(s, j))
+	p, problem := c.planWith(s, j, data)
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	spec, problem := c.updatedSpec(s, j, data)
-	if problem != nil {
-		return Result{Err: problem}
+	if p.isEmpty() {
+		return Result{Err: c.nothingToRetry(j, p.Spec)}
 	}
-	chosen, n := c.choose(j, s.Clock)
-	if n == 0 && (spec == j.Spec || j.State.Final()) { // an update alone is of use to the shards that have not started
-		if j.AwaitsTurn() {
-			return refuse(task.ErrConflict, "To see what it waits for: "+paste.Command("lanjobs show %s --why", j.ID),
-				"nothing to retry in job %s: it was retried already, and waits for its turn", j.ID)
-		}
-		hint := ""
-		if c.FromStart {
-			hint = "A shard that runs or fetches its files cannot start over. Try again in a moment, or cancel the job first: " + paste.Command("lanjobs cancel %s", j.ID)
-		}
-		if j.State.Final() {
-			hint = "To rerun the whole job, including finished shards: " + paste.Command("lanjobs retry %s --all", j.ID)
-			if spec != j.Spec {
-				hint += " --update"
-			}
-		}
-		return refuse(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
-	}
-	plan, problem := c.plan(j, spec, chosen)
-	if problem != nil {
-		return Result{Err: problem}
-	}
+	spec, chosen, plan := p.Spec, p.chosen, p.extents
 	problem = c.checkBacklogs(s, j, plan)
 	if problem != nil {
 		return Result{Err: problem}
@@ -89,10 +67,11 @@ func (c *RetryJob) apply(s *State) Result {
 	j.CancelledBy = ""
 	j.CancelGrace = 0
 	j.Expired = false
-	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clipText(c.By), Reason: itoa(n) + " shards" + c.updateNote()})
+	e.emit(task.EventJobRetry, task.Event{Stage: c.Stage, By: clipText(c.By), Reason: itoa(p.Count) + " shards" + c.updateNote()})
 	if spec != j.Spec {
 		e.update(spec)
 	}
+	e.storeLimits(p.Running)
 	if j.State.Final() {
 		j.Ended = 0
 		j.EndedUptime = 0
@@ -147,8 +126,15 @@ func (c *RetryJob) check(s *State, j *Job) *task.Problem {
 		return problemf(task.ErrInvalid, "Name the stage to run again: "+paste.Command("lanjobs retry %s/STAGE --all --keep-finished", j.ID),
 			"a retry of all of job %s cannot keep finished shards", j.ID)
 	}
-	if c.All && !j.State.Final() {
-		return problemf(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
+	if !c.All || j.State.Final() {
+		return nil
+	}
+	stillRuns := problemf(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
+	if !c.rerunsByNumber() {
+		return stillRuns
+	}
+	if !s.Nodes.allHave(task.RerunByNumber) {
+		return cmp.Or(s.Nodes.Unsupported(task.RerunByNumber), stillRuns)
 	}
 	return nil
 }
@@ -193,7 +179,7 @@ func (st *Stage) waits(sh *Shard, now task.Instant) bool {
 	return st.State == task.StageOpen && sh.State == task.ShardPending && sh.Due > now
 }
 
-// noShard is used in place of a shard number to retry a stage that has no shards.
+// noShard is used in place of a shard number to open a stage again without any: it has none, or is only judged again.
 const noShard = -1
 
 // within sorts ranges, removes overlaps and clips them to [0, n). An empty list selects all n numbers.
@@ -225,12 +211,7 @@ const (
 
 // plan returns how much of each stage runs again, or an error if that is not possible now.
 func (c *RetryJob) plan(j *Job, spec *Spec, chosen [][]int) ([]retryExtent, *task.Problem) {
-	plan := make([]retryExtent, len(j.Stages))
-	for i := range j.Stages {
-		if len(chosen[i]) > 0 {
-			plan[i] = retryShards
-		}
-	}
+	plan := extentsOf(chosen)
 	addDependents(j, plan)
 	for addPreparations(j, spec, plan) {
 		addDependents(j, plan)
@@ -251,6 +232,17 @@ func (c *RetryJob) plan(j *Job, spec *Spec, chosen [][]int) ([]retryExtent, *tas
 		}
 	}
 	return plan, nil
+}
+
+// extentsOf returns a plan with only the selected shards.
+func extentsOf(chosen [][]int) []retryExtent {
+	plan := make([]retryExtent, len(chosen))
+	for i := range chosen {
+		if len(chosen[i]) > 0 {
+			plan[i] = retryShards
+		}
+	}
+	return plan
 }
 
 // addDependents adds to a retry all stages that need one of its stages.

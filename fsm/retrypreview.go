@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 
 	"lanjobs/task"
@@ -19,24 +18,9 @@ type Repeat struct {
 	Obstacle Obstacle // why KeepFinished would not spare the stage
 }
 
-// Preview returns what the command would repeat, in the order of the stages. It changes nothing.
-func (c *RetryJob) Preview(s *State, j *Job) ([]Repeat, *task.Problem) {
-	problem := c.check(s, j)
-	if problem != nil {
-		return nil, problem
-	}
-	spec, problem := c.updatedSpec(s, j, string(c.Spec))
-	if problem != nil {
-		return nil, problem
-	}
-	chosen, _ := c.choose(j, s.Clock)
-	plan, problem := c.plan(j, spec, chosen)
-	_, overlaps := s.turnOfRetry(j)
-	problem = cmp.Or(problem, overlaps)
-	if problem != nil {
-		return nil, problem
-	}
-	var repeats []Repeat
+// Repeats returns what the retry repeats, in the order of the stages.
+func (p *RetryPlan) Repeats() (repeats []Repeat) {
+	c, j, spec, chosen, plan := p.command, p.job, p.Spec, p.chosen, p.extents
 	for i := range j.Stages {
 		if !getsNewList(&j.Stages[i], plan[i]) {
 			continue
@@ -48,18 +32,17 @@ func (c *RetryJob) Preview(s *State, j *Job) ([]Repeat, *task.Problem) {
 			repeats = append(repeats, r)
 		}
 	}
-	return repeats, nil
+	return repeats
 }
 
-// EachResuming calls f for each shard that the command would continue from its saved state. It changes nothing.
-func (c *RetryJob) EachResuming(s *State, j *Job, f func(stage, shard int)) {
-	chosen, _ := c.choose(j, s.Clock)
-	plan, problem := c.plan(j, j.Spec, chosen)
-	if problem != nil || c.FromStart {
+// EachResuming calls f for each shard that the retry continues from its saved state.
+func (p *RetryPlan) EachResuming(f func(stage, shard int)) {
+	c, j, chosen, plan := p.command, p.job, p.chosen, p.extents
+	if c.FromStart {
 		return
 	}
 	for i := range j.Stages {
-		isKept := c.KeepFinished && c.obstacle(j, j.Spec, plan, i) == NoObstacle
+		isKept := c.KeepFinished && c.obstacle(j, p.Spec, plan, i) == NoObstacle
 		if getsNewList(&j.Stages[i], plan[i]) && !isKept {
 			continue
 		}
@@ -69,6 +52,38 @@ func (c *RetryJob) EachResuming(s *State, j *Job, f func(stage, shard int)) {
 			}
 		}
 	}
+}
+
+// NamedShards sorts the shards that a retry with All names by their numbers. Those that have failed are in no list.
+type NamedShards struct {
+	Stage      int
+	Succeeded  []int // they lose their results, and run again
+	Skipped    []int // another job has done the work of their shard_key
+	Unfinished []int // they run or have not started, and the retry leaves them alone
+}
+
+// Named returns the shards that the retry names by their numbers. It returns nil without All, and if the stage is not named.
+func (p *RetryPlan) Named() *NamedShards {
+	c, j := p.command, p.job
+	named := &NamedShards{Stage: j.Spec.Stage(c.Stage)}
+	if !c.rerunsByNumber() || named.Stage < 0 {
+		return nil
+	}
+	st := &j.Stages[named.Stage]
+	for _, r := range within(c.Shards, st.Len()) {
+		for k := r.First; k <= r.Last; k++ {
+			_, isChosen := slices.BinarySearch(p.chosen[named.Stage], k)
+			switch sh := st.At(k); {
+			case !isChosen:
+				named.Unfinished = append(named.Unfinished, k)
+			case sh.Skipped() != "" && sh.Skipped() != j.ID:
+				named.Skipped = append(named.Skipped, k)
+			case sh.State == task.ShardSucceeded:
+				named.Succeeded = append(named.Succeeded, k)
+			}
+		}
+	}
+	return named
 }
 
 // countLosses counts the shards of a stage into r, with those that an earlier retry has set aside.

@@ -33,8 +33,9 @@ func (c *RetryJob) updatedSpec(s *State, j *Job, data string) (*Spec, *task.Prob
 	if spec.Schedule != nil {
 		return nil, problemf(task.ErrInvalid, "To change a schedule, submit it again.", "the update of job %s has a schedule, but it is for one run", j.ID)
 	}
-	if why := j.Spec.CannotBecome(&spec.Spec); why != "" {
-		return nil, task.UpdateRefused(j.ID, why)
+	problem = c.checkChanges(s, j, spec)
+	if problem != nil {
+		return nil, problem
 	}
 	for i := range j.Stages {
 		if key := changedKeyInUse(&j.Spec.Stages[i], &spec.Stages[i], j.Stages[i].Active()); key != "" {
@@ -46,6 +47,20 @@ func (c *RetryJob) updatedSpec(s *State, j *Job, data string) (*Spec, *task.Prob
 		problem = s.Alerts.CanNotify(&spec.Spec)
 	}
 	return spec, cmp.Or(problem, s.checkSpaceForSpec(spec, 0), s.Nodes.Unsupported(spec.newest))
+}
+
+// checkChanges returns an error if an update changes what the records of a job refer to.
+func (c *RetryJob) checkChanges(s *State, j *Job, spec *Spec) *task.Problem {
+	if why := j.Spec.WithAtLeastOf(&spec.Spec).CannotBecome(&spec.Spec); why != "" {
+		return task.UpdateRefused(j.ID, why)
+	}
+	if s.changesAtLeast(j, spec) {
+		return c.checkAtLeast(j, spec)
+	}
+	if j.Spec.ChangesAtLeast(&spec.Spec) {
+		return cmp.Or(s.Nodes.Unsupported(task.LowerAtLeast), task.UpdateRefused(j.ID, "success has changed"))
+	}
+	return nil
 }
 
 // changedKeyInUse returns a job-file key that the update changes and on which the leases of a stage's running shards depend, or "". These

@@ -23,6 +23,10 @@ func (w *world) correct(old *Spec) []byte {
 	for range w.Intn(3) {
 		pick(w,
 			func() { st.Run += "x" },
+			func() { st.Timeout = task.Millis(w.Intn(3)) * task.Minute },
+			func() { st.StallTimeout = task.Millis(w.Intn(3)) * task.Minute },
+			func() { st.Success.Percent, st.Success.Count = pick(w, 1, 50, 100), 0 },
+			func() { st.Success.Percent, st.Success.Count = 0, 1+w.Intn(2) },
 			func() { st.Retry.Attempts = 1 + w.Intn(3) },
 			func() { st.Parallelism = w.Intn(3) },
 			func() { st.Resources.MemoryMB = w.Intn(2) * 100 },
@@ -45,6 +49,7 @@ func (j *mJob) takes(spec *task.Spec) bool {
 	same.Schedule, same.Deadline, same.Retain, same.Stages = j.spec.Schedule, j.spec.Deadline, j.spec.Retain, slices.Clone(spec.Stages)
 	for i := range same.Stages {
 		st, old := &same.Stages[i], &j.spec.Stages[i]
+		st.Timeout, st.StallTimeout = old.Timeout, old.StallTimeout
 		running := j.stages[i].count((*mShard).leased)
 		if st.Run, st.Retry = old.Run, old.Retry; running == 0 {
 			st.Resources, st.Lease = old.Resources, old.Lease

@@ -197,6 +197,7 @@ func (w *world) submit() Command {
 			st.OnStop = task.OnStopFail
 		}
 		st.Retry.Attempts, st.Retry.LeaseLosses = 1+w.Intn(3), 1+w.Intn(3)
+		st.Timeout = task.Millis(w.Intn(2)) * task.Minute
 		st.Retry.Initial = task.Millis(w.Intn(3)) * 4 * task.Second
 		st.Success = pick(w, task.Success{}, task.Success{Percent: 50}, task.Success{Count: 1})
 		w.shape(&spec, &st)

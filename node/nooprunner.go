@@ -35,6 +35,7 @@ func (r *noopRunner) Exits() <-chan runner.Exit { return r.exits }
 func (*noopRunner) Extend(task.ExecutionID, task.Deadlines)             {}
 func (*noopRunner) Shorten(task.ExecutionID, task.Deadlines)            {}
 func (*noopRunner) Fetches(task.ExecutionID) bool                       { return false }
+func (*noopRunner) Lengthen(task.ExecutionID, task.TimeLimits)          {}
 func (*noopRunner) HandlesSIGTERM(task.ExecutionID) bool                { return false }
 func (*noopRunner) Preparing() bool                                     { return false }
 func (*noopRunner) Stop(task.ExecutionID, task.StopReason, task.Millis) {}

@@ -79,7 +79,7 @@ func (s JobState) Final() bool { return s != JobPending && s != JobRunning }
 
 // CannotBecome says why a job that was submitted with s cannot go on with another spec, or returns "" if it can. An update may change how
 // the work is done. It may not change what the job's records refer to: its stages, their shards and their keys. Apply calls it, so a released
-// level keeps its conditions.
+// level keeps its conditions. Callers that accept a lower success.at_least use WithAtLeastOf first.
 func (s *Spec) CannotBecome(to *Spec) string {
 	name := func(st StageSpec) string { return st.Name }
 	why := cmp.Or(

@@ -61,6 +61,14 @@ type PollReply struct {
 	Yield *YieldNews `codec:",omitempty" wire:"later"`
 	// Level is the cluster's level.
 	Level int `codec:",omitempty" wire:"later"`
+	// Limits has the time limits of the attempts whose job was updated. Leaders send it from level 13.
+	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
+}
+
+// AttemptLimits tells a worker how long an attempt may run. A limit that is shorter than the attempt's own has no effect.
+type AttemptLimits struct {
+	Fence  task.Fence
+	Limits task.TimeLimits
 }
 
 // DigestedSpec is a job spec (the parsed job file) with its hash. When the leader assigns a shard, it names the spec by that
@@ -91,6 +99,8 @@ type RenewReply struct {
 	Lost         []task.Fence // leases that are no longer valid; the worker must kill their attempts immediately
 	Orders       []StopOrder
 	Unregistered bool
+	// Limits is as in PollReply.
+	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
 }
 
 // Renewal is one renewed lease. The worker counts TTL from before its request and the leader from the commit, so the worker's

@@ -270,11 +270,13 @@ func (h *fileHandlers) beforeRetry(retry retryHandler) retryHandler {
 	return func(ctx context.Context, q *request, b apitype.RetryBody) (*apitype.JobView, error) {
 		var sent, made []task.File
 		members := 0
+		corrected := correctedSpec(b)
 		_ = h.inspect(q, func(v *view.View, j *fsm.Job) error { // if the job does not exist, the retry handler reports that
 			if !j.State.Final() {
 				return nil
 			}
-			if len(b.Spec) == 0 { // the files of a corrected spec were just uploaded
+			// The files of a corrected spec were just uploaded, but other time limits may come without any upload.
+			if len(b.Spec) == 0 || corrected != nil && j.Spec.DiffersOnlyInLimits(corrected) {
 				sent = j.Spec.StoredFiles()
 			}
 			for i := range j.Stages {

@@ -101,6 +101,18 @@ func retryCommand(q *request, b apitype.RetryBody) (*fsm.RetryJob, error) {
 		Spec: corrected.data, Digest: corrected.sum, KeepFinished: b.KeepFinished}, nil
 }
 
+// correctedSpec returns the spec in the body of a retry. It returns nil if there is none, or one whose error the retry will report.
+func correctedSpec(b apitype.RetryBody) *task.Spec {
+	if len(b.Spec) == 0 {
+		return nil
+	}
+	spec, _, err := decodeSpec(b.Spec)
+	if err != nil {
+		return nil
+	}
+	return spec
+}
+
 // canRetry checks that the stage and shards named in a retry exist.
 func canRetry(j *fsm.Job, b *apitype.RetryBody) error {
 	if len(b.Shards) > 0 && b.Stage == "" && len(j.Stages) > 1 {

@@ -16,6 +16,7 @@ type draft struct {
 	fsm.Entry
 	polls  map[task.NodeID]*poll // the workers' waiting requests that get shards from this entry
 	orders bool                  // true if running attempts may have to stop because of the entry
+	limits bool                  // true if running attempts may have got longer time limits
 }
 
 // step commits the queued commands as one Raft entry, then sends out the results and assigned shards. It returns false if it had
@@ -67,6 +68,9 @@ func (t *term) step(ctx context.Context) bool {
 	t.cfg.Log.Read(func(s *fsm.State) { d.orders = d.orders || s.Schedules.Changes() != schedules })
 	if d.orders {
 		t.sessions.sendOrders()
+	}
+	if d.limits {
+		t.sessions.offerLimitsToAll()
 	}
 	t.announceYield(d)
 	return true
@@ -122,6 +126,8 @@ func (t *term) decide(s *fsm.State, d *draft, now task.Instant) {
 		switch c := c.(type) {
 		case *fsm.CancelJob, *fsm.CancelShards, *fsm.SetNode, *fsm.FireSchedule: // a manual run of a schedule may cancel the previous run
 			d.orders = true
+		case *fsm.RetryJob:
+			d.limits = true
 		case *fsm.Report:
 			p := presence[c.Node]
 			p.Ending += len(c.Ended)

@@ -172,6 +172,7 @@ func (c *calls) awaitWork(ctx context.Context, from task.NodeID, q *transport.Po
 	if c.yieldNews(from, q.Yield) != nil { // look after parking, so that no change is missed
 		c.sessions.unpark(p, true)
 	}
+	c.sessions.offerLimits(from)
 	async.Wake(c.wake)
 	timer := c.cfg.Clock.NewTimer(q.Hold.Duration())
 	defer timer.Stop()
@@ -249,6 +250,7 @@ func (c *calls) renew(ctx context.Context, from task.NodeID, q *transport.RenewR
 			}
 		}
 	}
+	reply.Limits = c.sessions.limitsFor(from)
 	reply.Orders = c.sessions.ordersFor(from, true)
 	return reply, nil
 }

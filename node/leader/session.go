@@ -31,7 +31,8 @@ type session struct {
 	refusal string        // see Seen.Refusal
 	load    task.Load
 	orders  map[task.Fence]sentOrder // the last order to stop each attempt, by fence
-	specs   map[string]bool          // digests of the job specs that were already sent to the node
+	limits  sentLimits
+	specs   map[string]bool // digests of the job specs that were already sent to the node
 }
 
 // reply answers the node's waiting request for work, if there is one.

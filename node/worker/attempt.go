@@ -51,6 +51,7 @@ type attempt struct {
 	yield           yieldState
 	deferred        *task.Millis // the delay after which the task asked to be run again, or nil
 	writes          *writes
+	limits          *task.TimeLimits // the time limits that the leader has sent since an update of the job, or nil
 }
 
 // stopping records the most urgent request to stop an attempt: the one that kills the task first.

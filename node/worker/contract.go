@@ -32,6 +32,8 @@ type Runner interface {
 	Extend(x task.ExecutionID, d task.Deadlines)
 	// Shorten makes an attempt's deadlines earlier. They cannot be extended again until the node restarts.
 	Shorten(x task.ExecutionID, d task.Deadlines)
+	// Lengthen gives an attempt those of the time limits that are longer than its own. It ignores an attempt that it does not know.
+	Lengthen(x task.ExecutionID, limits task.TimeLimits)
 	// HandlesSIGTERM reports whether an attempt's process is known to have a handler for SIGTERM.
 	HandlesSIGTERM(x task.ExecutionID) bool
 	// Fetches reports whether an attempt is still downloading its files. That work ends with the node.

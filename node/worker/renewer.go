@@ -107,6 +107,7 @@ func (r *renewer) renew(ctx context.Context, f *renewal) {
 	for _, m := range moved {
 		r.cfg.Runner.Extend(m.fence.Execution(), m.deadlines)
 	}
+	r.lengthen(reply.Limits)
 	r.stopper.do(stops, nil)
 	if len(reply.Lost) > 0 {
 		r.cfg.Log.Info("leases lost", "tokens", reply.Lost)

@@ -53,6 +53,7 @@ type fakeRunner struct {
 	starts    int
 	stops     []stopCall
 	owner     owner
+	limits    task.TimeLimits // what Lengthen has last given a running task
 	peak      int
 	kills     int // number of tasks that the guard has killed
 	wg        sync.WaitGroup

@@ -135,6 +135,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	taken, left, declined := s.leases.admit(reply.Assignments, sent, now, s.reporter.outbox.has)
 	obeyed := s.stopper.obey(reply.Orders) // must follow admit: one response may both assign an attempt and stop it
 	s.reporter.finish(declined...)
+	lengthened := s.lengthen(reply.Limits)
 	if taken > 0 {
 		s.watchUntil = now.Add(watchStartsFor)
 	}
@@ -143,7 +144,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 	}
 	s.signals.start.send()
 	hasWaited := now.Sub(sent) >= hold.Duration()/2
-	return obeyed || hasWaited || taken+len(declined) > 0, nil
+	return obeyed || lengthened || hasWaited || taken+len(declined) > 0, nil
 }
 
 // watchesStarts reports whether a task is about to start, or has just started.

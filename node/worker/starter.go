@@ -115,6 +115,7 @@ func (s *starter) start(a *attempt, spec *task.Spec, d task.Deadlines) {
 	if later != d && later != (task.Deadlines{}) {
 		s.cfg.Runner.Extend(a.Execution(), later)
 	}
+	s.passLimits(a)
 	s.stopper.do(stops, nil)
 }
 

@@ -24,6 +24,7 @@ type attempt struct {
 	record      *record
 	assignment  task.Assignment // includes the checkpoint that was current when the attempt or the node started
 	deadlines   task.Deadlines
+	limits      *task.TimeLimits     // see Lengthen; nil until it is called
 	turn        *task.Turn           // set if the attempt is to wait in the guard's slot queue
 	link        *link                // connection to the attempt's guard process; nil before the start and after the guard died
 	deadJournal *guard.JournalWriter // the journal file that lists this attempt, if its guard process has died
@@ -236,6 +237,7 @@ func (r *Runner) handOver(a *attempt, what *guard.Launch, e *endpoint.Endpoint) 
 	a.link = l
 	a.handed = r.clock.Boot()
 	a.endpoint = e
+	a.sendLimits()
 	r.runSaver(a)
 	async.Wake(r.backstop.wake)
 	return nil

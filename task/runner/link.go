@@ -79,6 +79,7 @@ func (r *Runner) reattach(l *link, m *guard.Message) {
 	}
 	a.link, a.deadJournal = l, nil
 	a.repeatFreeze(m)
+	a.sendLimits()
 	a.logNews.Notify() // a broken connection may have lost a guard.OpWatch
 	a.started = a.started || m.Pid != 0
 	a.pid, a.pidHeard = m.Pid, r.clock.Boot()

@@ -26,17 +26,21 @@ func retryCommand() *command.Command {
 		Name: "retry", Operands: "JOB[/STAGE/N] [FILE] [NAME=VALUE…]", Min: 1, Max: -1, Short: "retry failed tasks",
 		Long: `Tasks continue from their checkpoints, unless --from-start is given.
 A task that waits for its next attempt starts at once. To recreate the result files of a finished task, name that task.
+With --all, the tasks that you name run again even if they have succeeded, also while the job runs. Their results are discarded.
 The stages after a retried task run again completely; retry says so first, and gives a person a minute to say no.
 With --keep-finished, a later stage with shards.from runs only its new and changed items. Use it if each task reads only its own item.
 A retry runs the job as it was submitted. After you have corrected its script or files, add --update. What has succeeded is kept.
+If an update changes only timeout or stall_timeout, running tasks get the longer limit. An update that only lowers success.at_least repeats no failure.
 With --wait, the job's result files arrive in the current folder, as with lanjobs run.
   lanjobs retry score --update              finds the job file in this folder, the files of run -- COMMAND, or the corrected schedule
   lanjobs retry score --update score.yaml
-  lanjobs retry score --update limit=20     changes a parameter; the other values are kept`,
+  lanjobs retry score --update limit=20     changes a parameter; the other values are kept
+  lanjobs retry score/main/3,4 --all        runs two finished tasks again
+  lanjobs retry score/main/7 --update --set timeout=2h    gives more time while task 7 runs, and retries nothing`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
 			{Name: "dead", Value: false, Usage: "retry only the tasks that have failed permanently (the default)"},
-			{Name: "all", Value: false, Usage: "retry the whole job, or JOB/STAGE, including finished tasks"},
+			{Name: "all", Value: false, Usage: "retry the whole job, JOB/STAGE or JOB/STAGE/N, including finished tasks"},
 			{Name: "from-start", Value: false, Usage: "start from the beginning, without checkpoints"},
 			{Name: "keep-finished", Value: false, Usage: "in later stages with shards.from, keep the finished tasks whose item does not change"},
 			{Name: "update", Value: false, Usage: "use the corrected job file and files; stages and items must stay the same"},
@@ -53,7 +57,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	body.KeepFinished = c.Flags.Bool("keep-finished")
 	updates := c.Flags.Bool("update")
 	file, values, err := loader.FileAndValues(c, c.Args[1:])
-	switch _, part, _ := strings.Cut(c.Args[0], "/"); {
+	switch {
 	case err != nil:
 		return err
 	case !updates && len(values) > 0:
@@ -68,15 +72,15 @@ func runRetry(ctx context.Context, c *command.Call) error {
 		return c.Usage("--keep-order prints the job's output when it has ended, so it needs --wait, and cannot be used with --output.")
 	case body.Dead && body.All:
 		return c.Usage("--dead and --all cannot be used together.")
-	case body.All && strings.Contains(part, "/"):
-		return c.Usage("--all retries a whole job or stage: leave out the %ss in %q.", c.Report.TaskWord(), part)
 	}
 	j, ref, err := findJob(ctx, c, c.Args[0])
 	if err != nil {
 		return err
 	}
 	if body.All && len(ref.Shards) > 0 {
-		return c.Usage("--all retries a whole job or stage: leave out the %ss in %q.", c.Report.TaskWord(), c.Args[0])
+		if err := requireFeature(ctx, c, task.RerunByNumber); err != nil {
+			return err
+		}
 	}
 	wholeJob := body.All && ref.Stage == ""
 	if wholeJob && body.KeepFinished {
@@ -97,8 +101,10 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	} else if body.Spec, err = u.prepare(ctx); err != nil {
 		return err
 	}
+	preview := &apitype.RetryPreview{}
 	if !wholeJob {
-		if err := announceRetry(ctx, c, j, body); err != nil {
+		preview, err = announceRetry(ctx, c, j, body)
+		if err != nil {
 			return err
 		}
 	}
@@ -110,7 +116,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	text := retriedText(c, v)
+	text := retriedText(c, v, preview)
 	if c.Flags.Bool("keep-order") {
 		c.Report.Note("%s", text) // standard output is the job's
 	} else if !showsAtEnd(c) {
@@ -119,7 +125,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 		}
 	}
 	if updates {
-		u.report(ctx, v)
+		u.report(ctx, v, preview)
 	} else if warning != "" {
 		c.Report.Note("lanjobs: %s", warning)
 	}
@@ -136,11 +142,27 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	return cmp.Or(err, c.Screen.Show(screen.Answer{Value: cmp.Or(ended, v)}))
 }
 
+// requireFeature returns an error if a member is too old for a feature. The command asks itself, because an old node that gets the
+// request would refuse it for a wrong reason, or accept it without the checks of the feature.
+func requireFeature(ctx context.Context, c *command.Call, f task.Feature) error {
+	v, err := c.RecentStatus(ctx)
+	if err != nil {
+		return err
+	}
+	if problem := f.Unsupported(v.Oldest()); problem != nil {
+		return problem
+	}
+	return nil
+}
+
 // showsAtEnd reports whether a program waits for a job, and gets its view. That view must show how the job has ended.
 func showsAtEnd(c *command.Call) bool { return c.Opt.Wait && c.Screen.ForPrograms() }
 
 // retriedText says that a job runs again, or what it waits for.
-func retriedText(c *command.Call, j *apitype.JobView) string {
+func retriedText(c *command.Call, j *apitype.JobView, preview *apitype.RetryPreview) string {
+	if preview.OnlyUpdates && j.WaitsFor == "" {
+		return fmt.Sprintf("%s %s is updated: %s to do", j.Name, j.ID, todoText(c, j))
+	}
 	if j.WaitsFor == "" {
 		return fmt.Sprintf("%s %s runs again: %s to do", j.Name, j.ID, todoText(c, j))
 	}

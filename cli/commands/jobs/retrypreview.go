@@ -13,14 +13,22 @@ import (
 )
 
 // announceRetry says which finished work a retry repeats. If there is any, or the job's name clashes, it asks a person; a script goes on.
-func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) error {
+func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) (*apitype.RetryPreview, error) {
 	preview, err := previewRetry(ctx, c, j, body)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	sayNamed(c, j, preview)
 	sayNotes(c, preview)
 	if preview.Keepable == 0 {
 		c.NoEffect("on finished "+c.Report.TaskWord()+"s: no later stage with shards.from can keep any", "keep-finished")
+	}
+	return preview, confirmRetry(ctx, c, j, body, preview)
+}
+
+func confirmRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody, preview *apitype.RetryPreview) error {
+	if rerunsByNumber(body) {
+		return c.Confirm(ctx, rerunQuestion(j, body, preview))
 	}
 	if body.All {
 		return c.Confirm(ctx, fmt.Sprintf("Run all of stage %s of %s %s again, including its finished %ss?", body.Stage, j.Name, j.ID, c.Report.TaskWord()))
@@ -58,7 +66,7 @@ func sayNotes(c *command.Call, preview *apitype.RetryPreview) {
 }
 
 func previewRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) (*apitype.RetryPreview, error) {
-	if len(j.Stages) <= 1 && !c.Flags.Bool("update") { // only later stages are repeated
+	if len(j.Stages) <= 1 && !c.Flags.Bool("update") && !rerunsByNumber(body) { // only later stages are repeated
 		return &apitype.RetryPreview{}, nil
 	}
 	return c.API.Read(ctx, apitype.PreviewRetry.At(j.ID).With(body), client.Limit(client.TryTimeout+task.TimeToSend(len(body.Spec))))

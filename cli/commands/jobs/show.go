@@ -146,6 +146,7 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 		a.Fact("speed", j.Speedup.Text())
 	}
 	a.Fact("results", results)
+	a.Fact("run again", rerunsText(j))
 	a.Fact("key", j.Key)
 	a.Fact("values", task.ShowParams(j.Params))
 	a.Fact("labels", screen.LabelText(j.Labels))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -35,6 +36,7 @@ type update struct {
 	values    map[string]string // the values of parameters in this command
 	file      string            // the job file that spec was read from, if any
 	stored    bool              // spec is that of the job's schedule, so the cluster has its files
+	keepsRest bool              // spec is the stored job with other time limits, so the cluster has its files
 	notes     []string          // what the person should know about spec
 }
 
@@ -63,13 +65,23 @@ func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file s
 	default:
 		err = u.fromFileOrSchedule(ctx)
 	}
+	if errors.Is(err, errNotHere) && u.setsOnlyLimits() {
+		u.notes = []string{"this folder does not have the job's files, so only its time limits were changed."}
+		return u, u.fromStoredJob()
+	}
 	if err != nil {
 		return nil, err
 	}
 	// submit --key and --notify are not in the job file.
 	u.spec.IdempotencyKey, u.spec.Notify = cmp.Or(u.spec.IdempotencyKey, u.old.IdempotencyKey), cmp.Or(u.spec.Notify, u.old.Notify)
 	u.spec.Schedule = nil
-	return u, u.leaveOutResults(ctx)
+	if err := u.leaveOutResults(ctx); err != nil {
+		return nil, err
+	}
+	if file == "" {
+		u.preferStoredJob(ctx)
+	}
+	return u, nil
 }
 
 // leaveOutResults removes the job's own results from its files. They were fetched into the folder after the submit.
@@ -94,8 +106,8 @@ func (u *update) leaveOutResults(ctx context.Context) error {
 
 // prepare checks the update, uploads its files, and returns the spec for the request.
 func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
-	if why := u.old.CannotBecome(u.spec); why != "" {
-		return nil, task.UpdateRefused(u.job.ID, why)
+	if err := u.check(ctx); err != nil {
+		return nil, err
 	}
 	v, err := u.call.RecentStatus(ctx)
 	if err != nil {
@@ -105,7 +117,7 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 		return nil, p
 	}
 	u.spec.FitHeadings(v.Level)
-	if !u.stored {
+	if u.sendsFiles() {
 		transfer.FitLinks(u.call, u.spec, v.Level)
 		if err := transfer.Send(ctx, u.call, u.spec); err != nil {
 			return nil, err
@@ -120,8 +132,25 @@ func (u *update) prepare(ctx context.Context) (json.RawMessage, error) {
 	return json.Marshal(u.spec)
 }
 
-// report says what an accepted update has changed. now is the job after it.
-func (u *update) report(ctx context.Context, now *apitype.JobView) {
+// sendsFiles reports whether the files of the update come from this machine.
+func (u *update) sendsFiles() bool { return !u.stored && !u.keepsRest }
+
+// check returns an error for an update that the cluster would refuse, so that no files are sent in vain.
+func (u *update) check(ctx context.Context) error {
+	if why := u.old.WithAtLeastOf(u.spec).CannotBecome(u.spec); why != "" {
+		return task.UpdateRefused(u.job.ID, why)
+	}
+	if !u.old.ChangesAtLeast(u.spec) {
+		return nil
+	}
+	if others := u.changesBesides(ctx, "success"); others != "" {
+		return task.AtLeastNotAlone(u.job.ID, others)
+	}
+	return requireFeature(ctx, u.call, task.LowerAtLeast)
+}
+
+// report says what an accepted update has changed. now is the job after it, and preview is what the cluster has said before.
+func (u *update) report(ctx context.Context, now *apitype.JobView, preview *apitype.RetryPreview) {
 	c, from := u.call, ""
 	if u.file != "" {
 		from = " from " + task.ShowFile(u.file)
@@ -136,13 +165,11 @@ func (u *update) report(ctx context.Context, now *apitype.JobView) {
 	for _, note := range u.notes {
 		c.Report.Note("lanjobs: note: %s", note)
 	}
-	if n := u.job.Shards.Active(); n > 0 {
-		c.Report.Note("lanjobs: what runs now (%s) goes on without the update.", wording.Count(n, c.Report.TaskWord()))
-	}
+	u.reportRunning(ctx, preview)
 	if now.HasResults && !fetchesResults(c, now) {
 		c.Report.Note("lanjobs: %s", report.Typing(report.FetchLater, paste.Command("lanjobs get %s --wait", now.ID)))
 	}
-	if !u.stored && len(u.spec.StoredFiles()) > 0 {
+	if u.sendsFiles() && len(u.spec.StoredFiles()) > 0 {
 		transfer.AwaitCopy(ctx, c, []*task.Spec{u.spec})
 	}
 }
@@ -167,8 +194,15 @@ func unusedCorrection(ctx context.Context, c *command.Call, j *apitype.JobView) 
 }
 
 // changes returns a text such as "w.py and the script have changed", or "" if nothing has.
-func (u *update) changes(ctx context.Context) string {
-	names := slices.Concat(u.changedFiles(ctx), u.changedKeys())
+func (u *update) changes(ctx context.Context) string { return u.changesBesides(ctx) }
+
+// changesBesides is like changes, but leaves out some keys, whichever stage has them.
+func (u *update) changesBesides(ctx context.Context, keys ...string) string {
+	isLeftOut := func(changed string) bool {
+		stage, key, _ := strings.Cut(changed, ".")
+		return slices.Contains(keys, changed) || u.spec.Stage(stage) >= 0 && slices.Contains(keys, key)
+	}
+	names := slices.Concat(u.changedFiles(ctx), slices.DeleteFunc(u.changedKeys(), isLeftOut))
 	switch n := len(names); {
 	case n == 0:
 		return ""
@@ -217,6 +251,9 @@ func (u *update) changedKeys() []string {
 
 // changedFiles returns the files that are new, gone or different.
 func (u *update) changedFiles(ctx context.Context) (names []string) {
+	if u.keepsRest {
+		return nil
+	}
 	was, is := filesByName(u.old), filesByName(u.spec)
 	all := maps.Clone(was)
 	maps.Copy(all, is)

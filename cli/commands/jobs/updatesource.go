@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -33,6 +34,9 @@ import (
 
 // This file has the places from which an update reads the corrected job: a job file, a schedule, or the folder of a typed command.
 
+// errNotHere is the cause of the errors that say that the current folder lacks the job file or the files of a job.
+var errNotHere = errors.New("the job's files are not in this folder")
+
 // fromFileOrSchedule finds the corrected job in its schedule or in a job file of the current folder.
 func (u *update) fromFileOrSchedule(ctx context.Context) error {
 	files := findJobFiles(os.DirFS(u.call.Input.Dir), u.old.Name)
@@ -58,7 +62,7 @@ func (u *update) fromFileOrSchedule(ctx context.Context) error {
 		return &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("several job files here have the name %s: %s. Nothing was changed.", u.old.Name, wording.FirstFew(task.Map(files, task.ShowFile), 5, ", ")),
 			Hint: "Name the corrected one after the job."}
 	}
-	e := &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("no job file in this folder has the name %s. Nothing was changed.", u.old.Name), Hint: "Name the corrected file after the job."}
+	e := &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("no job file in this folder has the name %s. Nothing was changed.", u.old.Name), Hint: "Name the corrected file after the job.", Cause: errNotHere}
 	if origin.Of(u.old).File != "" {
 		e.Hint += " " + report.Typing(report.PrintJobFile, paste.Command("lanjobs show %s --file", u.job.ID)).String()
 	}
@@ -240,5 +244,5 @@ func (u *update) fromCommand(ctx context.Context) error {
 
 func (u *update) notHere(files []task.File) error {
 	return &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("this folder lacks files of job %s: %s. Nothing was changed.", u.job.ID, task.ShowFiles(files)),
-		Hint: "Type this command in the folder in which the job was started."}
+		Hint: "Type this command in the folder in which the job was started.", Cause: errNotHere}
 }

@@ -242,7 +242,9 @@ func (r *Results) copyOne(ctx context.Context, v apitype.ResultView) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.copied.Store(name, v.Sum)
+	if _, isRerun := r.copied.Swap(name, v.Sum); isRerun {
+		r.Done = slices.DeleteFunc(r.Done, func(old apitype.ResultView) bool { return r.NameOf(old) == name })
+	}
 	r.Done = append(r.Done, v)
 	if fresh {
 		r.Call.Report.Delivered(name, v.NodeName, v.Size)

@@ -103,7 +103,8 @@ func (r *Results) refusalFor(a *arrival) error {
 	case r.Sources == nil && a.mayBeCut: // the user may not see the inputs, so any file may be one
 		return errMayBeCut
 	}
-	return a.refusal(a.role, r.Force)
+	_, isRerun := r.copied.Load(r.NameOf(a.ResultView)) // this command has delivered the result that a retry has discarded since
+	return a.refusal(a.role, r.Force || isRerun)
 }
 
 // look returns the file that has the name of an arrival, or nil, and whether it has its content too.

@@ -52,6 +52,8 @@ const (
 	TryAgain      StepKind = "try again"
 	TryCorrected  StepKind = "with a corrected script or files"
 	UseCorrection StepKind = "To use the correction"
+	GiveMoreTime  StepKind = "To give more time all the same"
+	FetchFirst    StepKind = "To keep them, fetch them first"
 	MayCorrect    StepKind = "To use a corrected script or files"
 	FollowNew     StepKind = "Follow it"
 	EndAlert      StepKind = "If this job has fixed it"

@@ -53,7 +53,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"needs come first", "fsm", "stageEdit.mustWait", "return e.j.hasUnfinishedNeed(e.i)"},
 	{"cleanup is not dropped", "fsm", "Job.hasUnstartedCleanup", "return false"},
 	{"work is prepared", "fsm", "addPreparations", "return false"},
-	{"a retry keeps its word", "fsm", "RetryJob.Preview", "return nil, nil"},
+	{"a retry keeps its word", "fsm", "RetryPlan.Repeats", "return nil"},
 	{"a retry keeps its word", "fsm", "findUnchanged", "return nil"},
 	{"a retry keeps its word", "fsm", "Job.inputsOf", "return items"},
 	{"lost machines are no failures", "fsm", "shardEdit.fail", "verdict = task.VerdictRetry"},

@@ -70,6 +70,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	addRunTimes(&out, j)
 	addOverruns(&out, j)
 	v.addRepeats(&out, j)
+	addReruns(&out, j)
 	out.Machines, out.Speedup = v.sharesOf(j, out.Shards.Succeeded), v.speedupOf(j)
 	out.MoveHint, out.Faults = v.Why().MoveHint(j), v.Why().MachineFailures(j)
 	out.FailureHint = v.Why().FailureHint(j)

@@ -30,18 +30,21 @@ func (v *View) RetryPreview(j *fsm.Job, c *fsm.RetryJob) (preview apitype.RetryP
 	if c.KeepFinished && tooOld != nil {
 		return preview, tooOld
 	}
-	repeats, problem := c.Preview(v.State, j)
+	plan, problem := c.Plan(v.State, j)
 	if problem != nil {
 		return preview, problem
 	}
-	for _, r := range repeats {
+	preview.OnlyUpdates = plan.Count == 0 && len(c.Spec) > 0
+	addNamed(&preview, j, plan.Named())
+	v.addUpdateEffects(&preview, j, plan)
+	for _, r := range plan.Repeats() {
 		preview.Notes = append(preview.Notes, repeatNotes(j, c, r)...)
 		preview.Keepable += r.Kept
 		if !c.KeepFinished && r.Obstacle == fsm.NoObstacle && tooOld == nil {
 			preview.Keepable += r.Finished
 		}
 	}
-	c.EachResuming(v.State, j, func(stage, shard int) {
+	plan.EachResuming(func(stage, shard int) {
 		preview.Resuming++
 		if preview.Shadowed == "" {
 			preview.Shadowed = shadowedFile(j, stage, shard)

@@ -29,6 +29,31 @@ type RetryPreview struct {
 	FirstResuming []string `json:"first_resuming,omitempty"`
 	// Shadowed names a file of the job that the checkpoint of such a shard replaces with a copy of its own.
 	Shadowed string `json:"shadowed,omitempty"`
+
+	// These fields sort the tasks that a retry with All names by their numbers. Discarded have succeeded, and lose their results.
+	// Skipped were done by another job with the same shard_key. Unfinished run or have not started, and are left alone.
+	Discarded  *TaskGroup `json:"discarded,omitempty"`
+	Skipped    *TaskGroup `json:"skipped,omitempty"`
+	Unfinished *TaskGroup `json:"unfinished,omitempty"`
+
+	// OnlyUpdates says that the retry changes the job's spec, and selects no task.
+	OnlyUpdates bool `json:"only_updates,omitempty"`
+	// Effects are sentences for people about what an update does to running tasks and to the success of stages. They are true once the
+	// retry is accepted.
+	Effects []string `json:"effects,omitempty"`
+	// Lengthened counts the running tasks that get a longer timeout or stall_timeout.
+	Lengthened int `json:"lengthened,omitempty"`
+	// NotLengthened has the running tasks of a stage that keep a shorter limit, because the update changes more than limits.
+	NotLengthened []TaskGroup `json:"not_lengthened,omitempty"`
+}
+
+// TaskGroup names some tasks of a stage.
+type TaskGroup struct {
+	Stage     string   `json:"stage"`
+	Shards    string   `json:"shards"` // their numbers, as in 3,10-19
+	Count     int      `json:"count"`
+	Items     []string `json:"items,omitempty"`      // the first few of their items
+	ItemCount int      `json:"item_count,omitempty"` // how many items they have
 }
 
 // ActReply is the result of an action on all jobs that match a filter. One request changes a limited number of jobs, so repeat

@@ -47,6 +47,8 @@ type attempt struct {
 	meter     meter
 	priority  priorityState
 	killTimer killTimerState
+
+	beganWithStallTimeout bool // never changes, so the readers of its output need no lock for it
 }
 
 // alive reports whether the command has started and not ended.

@@ -87,6 +87,8 @@ func (g *guard) handle(from *Outbox, m *Message) {
 		async.Wake(g.wake)
 	case m.Op == OpStop:
 		g.stop(a, m.Reason, m.Grace.Duration())
+	case m.Op == OpLimits && m.Limits != nil:
+		a.lengthen(*m.Limits)
 	case m.Op == OpAlive:
 		a.heard = g.clock.Awake()
 	case m.Op == OpItem && a.timeoutAt != 0:
@@ -150,6 +152,7 @@ func (g *guard) notify(messages ...*Message) {
 // take registers a new attempt. The caller holds mu.
 func (g *guard) take(m *Message) {
 	a := &attempt{x: m.X, launch: *m.Launch, record: m.Blob, deadlines: *m.Deadlines}
+	a.beganWithStallTimeout = a.launch.StallTimeout > 0
 	if a.launch.CountsStdout {
 		a.stdout = &countedPipe{clock: g.clock, opened: make(chan struct{})}
 	}

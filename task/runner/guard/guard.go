@@ -107,7 +107,7 @@ func runGuard(c Config, log *slog.Logger) error {
 	}
 	g.catchSignals()
 	g.memory.open(c.CgroupBase, g.clock)
-	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Counts: true, FindsKills: true, TellsStops: true,
+	hello := &Hello{ID: c.Id, Build: c.Build, Pid: os.Getpid(), Freezes: true, Lengthens: true, Counts: true, FindsKills: true, TellsStops: true,
 		WatchesLogs: true, Looks: true, HasSlotQueue: true, Single: c.Single}
 	if g.killTimer, err = killtimer.Open(); err != nil {
 		log.Warn("cannot make the timers that end tasks if the guard hangs", "error", err)

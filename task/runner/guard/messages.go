@@ -37,6 +37,7 @@ const (
 	OpThaw   op = "thaw"   // node → guard: let them go on
 	OpForget op = "forget" // node → guard: drop an ended attempt
 	OpDisown op = "disown" // node → guard: let the waiting programs of an ended attempt live on, drop it, and exit
+	OpLimits op = "limits" // node → guard: give the attempt those of these time limits that are longer than its own
 	OpBye    op = "bye"    // node → guard: the node stops on purpose; exit if no task runs
 
 	OpLook      op = "look"       // node → guard, and back with Look unless the task is frozen or ending; From numbers the question
@@ -59,6 +60,7 @@ type Message struct {
 	X           task.ExecutionID `json:"x,omitempty"`
 	Deadlines   *task.Deadlines  `json:"deadlines,omitempty"`
 	Launch      *Launch          `json:"launch,omitempty"`
+	Limits      *task.TimeLimits `json:"time_limits,omitempty"`
 	Reason      task.StopReason  `json:"reason,omitempty"`
 	Grace       task.Millis      `json:"grace,omitempty"`
 	Pid         int              `json:"pid,omitempty"`
@@ -131,6 +133,8 @@ type Hello struct {
 	Cgroup string `json:"cgroup,omitempty"`
 	// Freezes means that the guard knows OpFreeze.
 	Freezes bool `json:"freezes,omitempty"`
+	// Lengthens means that the guard knows OpLimits.
+	Lengthens bool `json:"lengthens,omitempty"`
 	// Counts means that the guard knows OpCount.
 	Counts bool `json:"counts,omitempty"`
 	// FindsKills means that the guard knows OpKilled.

@@ -142,7 +142,7 @@ func (g *guard) flushAndSample(ctx context.Context) {
 // stall_timeout stops an attempt that shows no output, progress or checkpoint for this time. The time is measured by the awake clock,
 // without times in which the guard itself did not run. The guard sees the output; the node tells it about progress and checkpoints.
 func (g *guard) heardFrom(a *attempt) {
-	if a.launch.StallTimeout == 0 {
+	if !a.beganWithStallTimeout {
 		return
 	}
 	g.mu.Lock()

@@ -1,0 +1,63 @@
+package jobs
+
+import (
+	"fmt"
+	"strings"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/follow"
+	"lanjobs/cli/terminal/report"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/paste"
+)
+
+// This file has the words for "retry JOB/STAGE/3,4 --all", which discards the results of the tasks that it names.
+
+func rerunsByNumber(body apitype.RetryBody) bool { return body.All && len(body.Shards) > 0 }
+
+// groupText returns a text such as "render/3-4 (c.png, d.png)".
+func groupText(g *apitype.TaskGroup) string {
+	text := g.Stage + "/" + g.Shards
+	if len(g.Items) > 0 {
+		text += " (" + follow.SomeOf(task.Map(g.Items, follow.ShortItem), g.ItemCount) + ")"
+	}
+	return text
+}
+
+// sayNamed says what a retry does to the tasks that it names.
+func sayNamed(c *command.Call, j *apitype.JobView, preview *apitype.RetryPreview) {
+	if g := preview.Unfinished; g != nil {
+		c.Report.Warn("lanjobs: left alone, because still running or not yet started: %s.", groupText(g))
+	}
+	if g := preview.Skipped; g != nil {
+		c.Report.Warn("lanjobs: skipped again while another job's shard_key counts for the same work: %s.", groupText(g))
+	}
+	g := preview.Discarded
+	if g == nil {
+		return
+	}
+	text := fmt.Sprintf("this discards the results of %s, even if the new attempt fails.", groupText(g))
+	if j.HasResults && !j.Fetched {
+		text += " " + report.Typing(report.FetchFirst, paste.Command("lanjobs get %s", string(j.ID)+"/"+g.Stage+"/"+g.Shards)).String()
+	}
+	c.Report.Note("lanjobs: %s", text)
+}
+
+func rerunQuestion(j *apitype.JobView, body apitype.RetryBody, preview *apitype.RetryPreview) string {
+	if preview.Discarded == nil {
+		return fmt.Sprintf("Run these tasks of stage %s of %s %s again?", body.Stage, j.Name, j.ID)
+	}
+	return fmt.Sprintf("Run %s of %s %s again, and discard the earlier results?", groupText(preview.Discarded), j.Name, j.ID)
+}
+
+// rerunsText names the tasks of a job whose success a retry has discarded, or returns "".
+func rerunsText(j *apitype.JobView) string {
+	var groups []string
+	for _, st := range j.Stages {
+		if st.Rerun != nil {
+			groups = append(groups, groupText(st.Rerun))
+		}
+	}
+	return strings.Join(groups, "; ")
+}

@@ -1,0 +1,108 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/jobwork/loader"
+	"lanjobs/cli/terminal/report"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
+)
+
+// This file has the update that changes only timeout and stall_timeout. It needs no files, and reaches running tasks.
+
+// setsOnlyLimits reports whether the command has --set, and changes nothing but time limits with it.
+func (u *update) setsOnlyLimits() bool {
+	isOther := func(key string) bool { return !jobfile.IsLimitKey(key) }
+	return len(u.set) > 0 && len(u.values) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(u.set)), isOther)
+}
+
+// fromStoredJob takes the job as the cluster has it, with the time limits of --set.
+func (u *update) fromStoredJob() error {
+	spec, diags := jobfile.WithLimits(u.old, u.set)
+	if len(diags) > 0 {
+		return loader.BadJobFile(jobfile.Render(u.old.Name, diags))
+	}
+	u.spec = spec
+	u.stored = false
+	u.keepsRest = true
+	return nil
+}
+
+// preferStoredJob replaces the job that was read from the folder by the stored one, if only the time limits of --set tell them apart.
+// The folder may have files that the job itself writes, such as its reports. The ledger would take those for a correction, and running
+// tasks would then keep their limits.
+func (u *update) preferStoredJob(ctx context.Context) {
+	if !u.setsOnlyLimits() || u.job.Shards.Active() == 0 {
+		return
+	}
+	stored, diags := jobfile.WithLimits(u.old, u.set)
+	hasSameJobFile := len(diags) == 0 && stored.Source == u.spec.Source
+	if hasSameJobFile && u.changesBesides(ctx, jobfile.LimitKeys...) == "" {
+		u.spec = stored
+		u.keepsRest = true
+	}
+}
+
+// reportRunning says what an accepted update means for the tasks that run, and for the success of stages.
+func (u *update) reportRunning(ctx context.Context, preview *apitype.RetryPreview) {
+	c := u.call
+	for _, effect := range preview.Effects {
+		c.Report.Note("lanjobs: %s", effect)
+	}
+	running := u.job.Shards.Active()
+	if running == 0 || preview.Lengthened > 0 || u.old.ChangesAtLeast(u.spec) {
+		return
+	}
+	c.Report.Note("lanjobs: what runs now (%s) goes on without the update.", wording.Count(running, c.Report.TaskWord()))
+	if len(preview.NotLengthened) > 0 {
+		u.reportWithheld(ctx, preview.NotLengthened)
+	} else if u.lengthensALimit() {
+		u.reportOldMembers(ctx)
+	}
+}
+
+// reportWithheld says why running tasks keep a shorter limit than their job now has. A repeated update changes nothing else, so it
+// reaches them. It names a running task, so that it retries none.
+func (u *update) reportWithheld(ctx context.Context, groups []apitype.TaskGroup) {
+	c := u.call
+	others := cmp.Or(u.changesBesides(ctx, jobfile.LimitKeys...), "the job's files have changed")
+	names := task.Map(groups, func(g apitype.TaskGroup) string { return groupText(&g) })
+	words := slices.Concat([]string{string(u.job.ID) + "/" + groups[0].Stage + "/" + groups[0].Shards}, c.Args[1:], []string{"--dead", "--update"})
+	c.Report.Note("lanjobs: the old time limit stays for %s, because %s too. %s",
+		strings.Join(names, "; "), others, report.Typing(report.GiveMoreTime, paste.Command("lanjobs retry %s", words)))
+}
+
+func (u *update) lengthensALimit() bool {
+	for i := range u.old.Stages {
+		was := u.old.Stages[i].TimeLimits()
+		if was.Longer(u.spec.Stages[i].TimeLimits()) != was {
+			return true
+		}
+	}
+	return false
+}
+
+// reportOldMembers names the members that keep a longer limit from reaching running tasks, if there are any.
+func (u *update) reportOldMembers(ctx context.Context) {
+	v, err := u.call.RecentStatus(ctx)
+	if err != nil {
+		return
+	}
+	var old []string
+	for _, member := range v.Oldest() {
+		if member.Level < task.LongerLimits.Level {
+			old = append(old, member.Name+" runs "+member.Version)
+		}
+	}
+	if len(old) > 0 {
+		u.call.Report.Note("lanjobs: a longer limit reaches running tasks only with a newer lanjobs on every machine, but %s.", wording.AndList(old))
+	}
+}

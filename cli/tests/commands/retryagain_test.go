@@ -1,0 +1,100 @@
+package commands
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/terminal/exit"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+// hasMember gives the cluster a single member, of a level.
+func (b *fakeMachine) hasMember(level int, version string) {
+	b.api.view.Level = level
+	b.api.view.Nodes = []apitype.NodeView{{Name: "nas", Version: version}}
+}
+
+func TestRerunByNumberNamesTheItemsAndAsks(t *testing.T) {
+	b := repeatingMachine(t, apitype.RetryPreview{
+		Discarded:  &apitype.TaskGroup{Stage: "trim", Shards: "1-2", Count: 2, Items: []string{"b.mov", "c.mov"}, ItemCount: 2},
+		Unfinished: &apitype.TaskGroup{Stage: "trim", Shards: "3", Count: 1, Items: []string{"d.mov"}, ItemCount: 1},
+	})
+	b.hasMember(task.RerunByNumber.Level, "0.12.0")
+	b.expect(exit.BadUsage, "retry", "v/trim/1-3", "--all")
+	b.wants("stderr", b.err.String(), "Run trim/1-2 (b.mov, c.mov) of v")
+	b.wants("stderr", b.err.String(), "not yet started: trim/3 (d.mov)")
+	if b.retryBody() != "" {
+		t.Fatal("results were discarded without an answer")
+	}
+	b.expect(exit.Done, "retry", "v/trim/1-3", "--all", "--yes")
+	b.wants("stderr", b.err.String(), "discards the results of trim/1-2 (b.mov, c.mov)")
+	b.wants("the request", b.retryBody(), `"all":true`)
+}
+
+func TestAnOldMemberIsNamedInsteadOfARerunByNumber(t *testing.T) {
+	b := repeatingMachine(t, apitype.RetryPreview{})
+	b.hasMember(task.RerunByNumber.Level-1, "0.11.0")
+	b.expect(exit.Conflict, "retry", "v/trim/1,2", "--all", "--yes")
+	b.wants("stderr", b.err.String(), "nas runs 0.11.0")
+}
+
+const slowJob = brokenJob + "timeout: 1m\n"
+
+// runningMachine has the job score with a running task, whose retry has a preview.
+func runningMachine(t *testing.T, submit string, preview apitype.RetryPreview) *updateMachine {
+	b := newUpdateMachine(t, submit, "job.yaml", slowJob, "w.py", "slow", "list", "a\nb\n")
+	b.hasMember(task.LongerLimits.Level, "0.12.0")
+	b.api.jobs[0].view.Shards.Running = 1
+	b.api.Reply(apitype.PreviewRetry, func(*http.Request) apitype.RetryPreview { return preview })
+	return b
+}
+
+func TestMoreTimeNeedsNoFiles(t *testing.T) {
+	for _, submit := range []string{"submit job.yaml", "run --detach --name score --set timeout=1m --lines list --files *.py -- python3 w.py"} {
+		b := runningMachine(t, submit, apitype.RetryPreview{Lengthened: 1, Effects: []string{"It gets more time."}})
+		b.w.Input.Dir = t.TempDir()
+		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "timeout=1h", "--set", "retry.attempts=2")
+		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "timeout=5")
+		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "stages.other.timeout=1h")
+		b.expect(exit.Done, "retry", "score/main/1", "--update", "--set", "timeout=1h")
+		b.told("It gets more time.")
+		if strings.Contains(b.err.String(), "without the update") {
+			t.Errorf("%s: %s", submit, b.err)
+		}
+		if b.sent.Stages[0].Timeout != task.Hour || !b.api.jobs[0].spec.DiffersOnlyInLimits(b.sent) || !strings.Contains(b.sent.Source, "timeout: 1h") {
+			t.Errorf("%s: sent %+v", submit, b.sent)
+		}
+	}
+}
+
+func TestTheChangeThatWithholdsALongerLimitIsNamed(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{NotLengthened: []apitype.TaskGroup{{Stage: "main", Shards: "1", Count: 1}}})
+	b.save("w.py", "quick")
+	b.expect(exit.Done, "retry", "score", "--update", "--set", "timeout=1h")
+	b.told("the old time limit stays for main/1, because w.py has changed too")
+	if string(b.sent.Files[0].Data) != "quick" {
+		t.Errorf("the correction was not sent: %+v", b.sent)
+	}
+}
+
+func TestAnOldMemberIsNamedInsteadOfALongerLimit(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{})
+	b.hasMember(task.LongerLimits.Level-1, "0.11.0")
+	b.expect(exit.Done, "retry", "score", "--update", "--set", "timeout=1h")
+	b.told("goes on without the update")
+	b.told("nas runs 0.11.0")
+}
+
+func TestALowerAtLeastIsSentAloneToNewMembers(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{})
+	lower := []string{"retry", "score", "--update", "--set", "success.at_least=1"}
+	b.expect(exit.Done, lower...)
+	b.hasMember(task.LowerAtLeast.Level-1, "0.11.0")
+	b.expect(exit.Conflict, lower...)
+	b.told("nas runs 0.11.0")
+	b.save("w.py", "quick")
+	b.expect(exit.Conflict, lower...)
+	b.told("can only change alone, but w.py has changed too")
+}

@@ -1,0 +1,99 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/text/paste"
+)
+
+// RetryPlan is what a retry is going to do. Apply and the preview make it in the same way.
+type RetryPlan struct {
+	Spec       *Spec            // with which the job goes on
+	Count      int              // how many shards it selects
+	Running    []RunningAttempt // set only for an update
+	Judgements []Judgement      // set only for an update that lowers success.at_least
+
+	command *RetryJob
+	job     *Job
+	chosen  [][]int // the selected shards of each stage
+	extents []retryExtent
+}
+
+// Plan returns what the command would do, or why it would be refused. It changes nothing. The plan is valid until the state changes.
+func (c *RetryJob) Plan(s *State, j *Job) (*RetryPlan, *task.Problem) {
+	p, problem := c.planWith(s, j, string(c.Spec))
+	if problem != nil {
+		return nil, problem
+	}
+	if c.rerunsByNumber() && p.isEmpty() { // nobody should be asked to confirm that
+		return nil, c.nothingToRetry(j, p.Spec)
+	}
+	_, problem = s.turnOfRetry(j)
+	return p, problem
+}
+
+// planWith returns the plan of the command. data is the JSON of its spec, or "" without an update.
+func (c *RetryJob) planWith(s *State, j *Job, data string) (p *RetryPlan, problem *task.Problem) {
+	problem = cmp.Or(refuseExecRetry(j), c.check(s, j))
+	if problem != nil {
+		return nil, problem
+	}
+	p = &RetryPlan{command: c, job: j}
+	p.Spec, problem = c.updatedSpec(s, j, data)
+	if problem != nil {
+		return nil, problem
+	}
+	if data != "" {
+		p.Running = s.runningAttempts(j, p.Spec)
+	}
+	judgesAgain := s.changesAtLeast(j, p.Spec)
+	if judgesAgain {
+		p.Judgements = j.judgeAgain(p.Spec)
+		p.chosen, p.Count, problem = j.chooseJudged(p.Judgements)
+	} else {
+		p.chosen, p.Count = c.choose(j, s.Clock)
+	}
+	if problem != nil {
+		return nil, problem
+	}
+	p.extents, problem = c.plan(j, p.Spec, p.chosen)
+	if problem == nil && judgesAgain {
+		problem = j.checkUndone(p.chosen, p.extents)
+	}
+	return p, problem
+}
+
+// isEmpty reports whether the retry would have no effect.
+func (p *RetryPlan) isEmpty() bool {
+	updatesLaterAttempts := p.Spec != p.job.Spec && !p.job.State.Final()
+	lengthens := slices.ContainsFunc(p.Running, RunningAttempt.IsLengthened)
+	return p.Count == 0 && len(p.Judgements) == 0 && !updatesLaterAttempts && !lengthens
+}
+
+// nothingToRetry returns the error for a retry that would have no effect.
+func (c *RetryJob) nothingToRetry(j *Job, spec *Spec) *task.Problem {
+	if j.AwaitsTurn() {
+		return problemf(task.ErrConflict, "To see what it waits for: "+paste.Command("lanjobs show %s --why", j.ID),
+			"nothing to retry in job %s: it was retried already, and waits for its turn", j.ID)
+	}
+	if c.rerunsByNumber() && !j.State.Final() {
+		return problemf(task.ErrConflict, "Wait until they have ended. To see them: "+paste.Command("lanjobs show %s --shards", j.ID),
+			"nothing to retry in job %s: the tasks that you have named still run, or have not started", j.ID)
+	}
+	hint := ""
+	if c.FromStart {
+		hint = "A shard that runs or fetches its files cannot start over. Try again in a moment, or cancel the job first: " + paste.Command("lanjobs cancel %s", j.ID)
+	}
+	if j.State.Final() {
+		hint = "To rerun the whole job, including finished shards: " + paste.Command("lanjobs retry %s --all", j.ID)
+		if spec != j.Spec {
+			hint += " --update"
+		}
+	}
+	return problemf(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
+}
+
+// rerunsByNumber reports whether the retry names shards, and runs them again even if they have succeeded.
+func (c *RetryJob) rerunsByNumber() bool { return c.All && len(c.Shards) > 0 }
