@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 // needing returns a stage of four shards with one attempt each.
@@ -159,4 +160,63 @@ func isLower(was, is task.Success, n int64) bool {
 		return was.Count == 0 && cmp.Or(was.Percent, 100) == 100
 	}
 	return is.Needed(n) < was.Needed(n)
+}
+
+// The other random histories rarely have a failed stage and a lower success.at_least together.
+func TestRandomUpdatesOfOneJobAgreeWithTheModel(t *testing.T) {
+	tier.Slow(t)
+	seen := map[string]int{}
+	for seed := range int64(200) {
+		m := newMachine(t, seeded(seed))
+		m.upgraded = true
+		do := func(c Command) Result { return m.step(&Entry{Commands: []Command{c}})[0] }
+		first := needing(pick(m.world, task.Success{}, task.Success{Count: 3}, task.Success{FailFast: true}))
+		first.Timeout = task.Minute
+		do(nodeAt("a", 1, Level))
+		do(submit("j1", first, stage("next", 1, "main")))
+		for n := range 40 {
+			j := m.s.Jobs.Get("j1")
+			i, k := m.Intn(2), m.Intn(4)
+			sh := j.Shard(i, k)
+			switch {
+			case m.one(3):
+				c := &RetryJob{Job: "j1", Spec: m.correct(j.Spec), Digest: []byte{byte(n)}}
+				if m.one(4) {
+					c = rerunOf(k, 3)
+				}
+				c.RequestID = task.RequestID(itoa(n))
+				plan, _ := c.Plan(m.s, j)
+				noteKinds(seen, plan, j)
+				do(c)
+			case sh != nil && sh.State.Leased():
+				do(exit("j1", i, k, sh.Fence, pick(m.world, 0, 0, 1)))
+			default:
+				do(grant("j1", i, k))
+			}
+		}
+	}
+	for _, kind := range []string{"lengthened", "rerun", "judged", "resumed"} {
+		if seen[kind] == 0 {
+			t.Errorf("no history has the case %q: %v", kind, seen)
+		}
+	}
+}
+
+// noteKinds counts what a retry is about to do. plan is nil if it is refused.
+func noteKinds(seen map[string]int, plan *RetryPlan, j *Job) {
+	if plan == nil {
+		return
+	}
+	if slices.ContainsFunc(plan.Running, RunningAttempt.IsLengthened) {
+		seen["lengthened"]++
+	}
+	if named := plan.Named(); named != nil && !j.State.Final() {
+		seen["rerun"] += len(named.Succeeded)
+	}
+	for _, v := range plan.Judgements {
+		seen["resumed"] += len(v.Resumed)
+		if j.Stages[v.Stage].State == task.StageFailed {
+			seen["judged"]++
+		}
+	}
 }

@@ -13,6 +13,9 @@
 //	edit.go                   jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update what depends on it
 //	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt
 //	cleanup.go, retry.go      what a cancel spares, and what a retry repeats
+//	retryplan.go, update.go   what a retry is going to do, and which updates it accepts
+//	longerlimits.go           the time limits of attempts that run during an update
+//	atleast.go                how a stage is judged again by a lower success.at_least
 //	retrykeep.go, kept.go     which finished shards a retry keeps, and how they find their items in a new list
 //	keys.go, backlog.go       which shards are skipped, and what later stages have still to do for them
 //	bound.go, remove.go       the size of the ledger, and jobs that go before their time

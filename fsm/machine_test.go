@@ -53,8 +53,11 @@ func (m *machine) step(b *Entry) []Result {
 	m.model.advance(b)
 	given, audited := len(m.model.fences), m.model.audited
 	for i, c := range b.Commands {
+		if aboutYield(c) {
+			m.copyYields()
+		}
 		if aboutAlerts(c) || aboutYield(c) {
-			continue // these commands do not affect anything in the model
+			continue // the model has no rules for these commands
 		}
 		hasMembers := false
 		for _, n := range m.model.nodes {
@@ -68,12 +71,21 @@ func (m *machine) step(b *Entry) []Result {
 			m.t.Fatalf("entry %d: %T %+v is answered %v, %q; the model says %v, %q", m.index, c, c, results[i].Err, have, ok, answer)
 		}
 	}
+	m.copyYields()
 	m.learn(b, results)
 	m.laws(events, given, audited)
 	if err := settled.check(m.s, b); err != nil {
 		m.t.Fatalf("entry %d: %v", m.index, err)
 	}
 	return results
+}
+
+// copyYields tells the model which machines yield to their owners, because a scheduled broadcast does not wait for those.
+func (m *machine) copyYields() {
+	for id, n := range m.model.nodes {
+		have := m.s.Nodes.Get(id)
+		n.yields = have != nil && have.Yields()
+	}
 }
 
 // laws checks the invariants that must hold after each Raft entry.

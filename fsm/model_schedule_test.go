@@ -193,6 +193,8 @@ func (m *model) fireSchedule(c *FireSchedule) (bool, string) {
 	return true, string(job)
 }
 
+func (n *mNode) isAvailable() bool { return n.online && !n.drains && !n.yields }
+
 // endAbsent ends the runs of which nothing is left but shards whose only machines are away.
 func (m *model) endAbsent(schedule string) (ended bool) {
 	for id, j := range m.jobs {
@@ -208,7 +210,7 @@ func (m *model) endAbsent(schedule string) (ended bool) {
 			for k, sh := range st.shards {
 				switch {
 				case sh.isDone():
-				case sh.state != "pending" || len(st.pins) == 0 || m.nodes[st.pins[k]].online && !m.nodes[st.pins[k]].drains:
+				case sh.state != "pending" || len(st.pins) == 0 || m.nodes[st.pins[k]].isAvailable():
 					busy = true
 				default:
 					away[i]++

@@ -41,6 +41,7 @@ type mNode struct {
 	slots          int
 	online, drains bool
 	gone           bool
+	yields         bool // copied from the ledger
 	slept          bool // it last went offline after announcing a sleep
 	token, key     string
 	labels, extra  []task.KV

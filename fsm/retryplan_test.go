@@ -83,3 +83,13 @@ func TestAnOlderMemberPreventsARerunByNumberOnlyWhileTheJobRuns(t *testing.T) {
 	l.ok(0, exit("j1", 0, 1, l.one("j1", 0, 1), 0), rerunOf(0, 0))
 	l.wantShards(0, "pending succeeded")
 }
+
+func TestNoShardRunsAgainWhileAnotherJobHasItsItems(t *testing.T) {
+	in := newInbox(t, Level, sendStage())
+	in.runJob("j1", "x", "x x1 x2", task.JobFailed, "x2")
+	in.submit("j2", "x")
+	rerun := &RetryJob{Job: "j1", Stage: "find", Shards: []task.Range{{}}, All: true}
+	in.refuses(rerun, "twice at once")
+	in.finishJob("j2", "x2", task.JobSucceeded)
+	in.ok(0, rerun)
+}

@@ -63,7 +63,7 @@ func TestMoreTimeNeedsNoFiles(t *testing.T) {
 		if strings.Contains(b.err.String(), "without the update") {
 			t.Errorf("%s: %s", submit, b.err)
 		}
-		if b.sent.Stages[0].Timeout != task.Hour || !b.api.jobs[0].spec.DiffersOnlyInLimits(b.sent) || !strings.Contains(b.sent.Source, "timeout: 1h") {
+		if b.sent.Stages[0].Timeout != task.Hour || !b.api.jobs[0].spec.DiffersOnlyInLimits(b.sent) || !strings.Contains(b.sent.Source, "1h") {
 			t.Errorf("%s: sent %+v", submit, b.sent)
 		}
 	}

@@ -76,7 +76,8 @@ func (v *View) lengthenedTexts(j *fsm.Job, limits task.TimeLimits, attempts []fs
 	}
 	outlivedUpgrade := func(a fsm.RunningAttempt) bool { // its guard is then that of the earlier version
 		age := v.Clock.Sub(j.Shard(stage, a.Shard).Granted)
-		return v.Cluster.Upgrade.Since > v.Wall-int64(age)
+		upgrade := &v.Cluster.Upgrade
+		return upgrade.Version != "" && upgrade.Since > v.Wall-int64(age)
 	}
 	left, hasDeadline := j.TimeToDeadline(v.Uptime)
 	meetsDeadline := func(a fsm.RunningAttempt) bool {
