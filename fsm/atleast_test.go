@@ -166,24 +166,28 @@ func isLower(was, is task.Success, n int64) bool {
 func TestRandomUpdatesOfOneJobAgreeWithTheModel(t *testing.T) {
 	tier.Slow(t)
 	seen := map[string]int{}
-	for seed := range int64(200) {
+	for seed := range int64(100) {
 		m := newMachine(t, seeded(seed))
 		m.upgraded = true
 		do := func(c Command) Result { return m.step(&Entry{Commands: []Command{c}})[0] }
 		first := needing(pick(m.world, task.Success{}, task.Success{Count: 3}, task.Success{FailFast: true}))
 		first.Timeout = task.Minute
 		do(nodeAt("a", 1, Level))
-		do(submit("j1", first, stage("next", 1, "main")))
-		for n := range 40 {
+		next := stage("next", 1, "main")
+		do(submit("j1", first, next))
+		for n := range 60 {
 			j := m.s.Jobs.Get("j1")
-			i, k := m.Intn(2), m.Intn(4)
+			i, k := pick(m.world, 0, 0, 0, 1), m.Intn(4)
 			sh := j.Shard(i, k)
 			switch {
-			case m.one(3):
-				c := &RetryJob{Job: "j1", Spec: m.correct(j.Spec), Digest: []byte{byte(n)}}
-				if m.one(4) {
-					c = rerunOf(k, 3)
-				}
+			case m.one(8) || j.State.Final():
+				changed := j.Spec.Stages[0]
+				pick(m.world,
+					func() { changed.Timeout = task.Millis(m.Intn(3)) * task.Minute },
+					func() { changed.Success.Count = 1 + m.Intn(3) },
+					func() { changed.Run += "x" },
+				)()
+				c := pick(m.world, updateTo(changed, next), updateTo(changed, next), rerunOf(k, k+1))
 				c.RequestID = task.RequestID(itoa(n))
 				plan, _ := c.Plan(m.s, j)
 				noteKinds(seen, plan, j)
