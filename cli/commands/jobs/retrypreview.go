@@ -27,11 +27,8 @@ func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 }
 
 func confirmRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody, preview *apitype.RetryPreview) error {
-	if rerunsByNumber(body) {
-		return c.Confirm(ctx, rerunQuestion(j, body, preview))
-	}
 	if body.All {
-		return c.Confirm(ctx, fmt.Sprintf("Run all of stage %s of %s %s again, including its finished %ss?", body.Stage, j.Name, j.ID, c.Report.TaskWord()))
+		return c.Confirm(ctx, rerunQuestion(c, j, body, preview))
 	}
 	if len(preview.Notes) == 0 {
 		return confirmClash(ctx, c, j, "Retry", "the retry starts")

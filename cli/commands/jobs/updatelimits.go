@@ -12,6 +12,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/origin"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -44,7 +45,7 @@ func (u *update) preferStoredJob(ctx context.Context) {
 		return
 	}
 	stored, diags := jobfile.WithLimits(u.old, u.set)
-	hasSameJobFile := len(diags) == 0 && stored.Source == u.spec.Source
+	hasSameJobFile := len(diags) == 0 && origin.Of(stored).File == origin.Of(u.spec).File
 	if hasSameJobFile && u.changesBesides(ctx, jobfile.LimitKeys...) == "" {
 		u.spec = stored
 		u.keepsRest = true

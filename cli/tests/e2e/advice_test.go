@@ -151,6 +151,12 @@ func adviceScenes() []adviceScene {
 			between: goodScript, goal: eventually(`test -e done`)},
 		{kind: report.UseCorrection, setup: badScript + `; lanjobs run --name fixme --on a --files work.sh -- sh work.sh "$PWD" || ` + goodScript,
 			line: `lanjobs retry fixme --wait`, between: `:`, goal: eventually(`test -e done`)},
+		{kind: report.GiveMoreTime, setup: `echo 'touch "$1/begun"; sleep 600' > work.sh; ` +
+			`lanjobs run --detach --name slow --on a --set timeout=5m --files work.sh -- sh work.sh "$PWD"; ` + eventually(`test -e begun`) + `; echo : >> work.sh`,
+			line: `lanjobs retry slow --update --set timeout=1h`, isAlone: true,
+			goal: `grep -q 'is updated' printed && lanjobs retry slow --update 2>&1 | grep -q 'nothing to retry' && lanjobs cancel slow --wait`},
+		{kind: report.FetchFirst, setup: `echo '{name: frames, shards: 2, run: "echo made > f$LANJOBS_SHARD", results: ["f*"]}' > job.yaml; lanjobs submit job.yaml --wait`,
+			line: `lanjobs retry frames/main/1 --all`, answer: "n\n", goal: `grep -q made f1 && ! test -e f0`},
 		{kind: report.MayCorrect, setup: badScript + `; lanjobs run --name moved --on a --files work.sh -- sh work.sh "$PWD" || rm work.sh`,
 			line: `lanjobs retry moved --wait`, between: goodScript, goal: eventually(`test -e done`)},
 		{kind: report.MayCorrect, name: "a job file that lacks its script", setup: `echo true > work.sh; echo '{name: lacking, retry: {attempts: 1}, run: sh work.sh}' > job.yaml`,
