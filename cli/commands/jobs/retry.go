@@ -26,7 +26,6 @@ func retryCommand() *command.Command {
 		Name: "retry", Operands: "JOB[/STAGE/N] [FILE] [NAME=VALUE…]", Min: 1, Max: -1, Short: "retry failed tasks",
 		Long: `Tasks continue from their checkpoints, unless --from-start is given.
 A task that waits for its next attempt starts at once. To recreate the result files of a finished task, name that task.
-With --all, the tasks that you name run again even if they have succeeded, also while the job runs. Their results are discarded.
 The stages after a retried task run again completely; retry says so first, and gives a person a minute to say no.
 With --keep-finished, a later stage with shards.from runs only its new and changed items. Use it if each task reads only its own item.
 A retry runs the job as it was submitted. After you have corrected its script or files, add --update. What has succeeded is kept.
@@ -35,7 +34,7 @@ With --wait, the job's result files arrive in the current folder, as with lanjob
   lanjobs retry score --update              finds the job file in this folder, the files of run -- COMMAND, or the corrected schedule
   lanjobs retry score --update score.yaml
   lanjobs retry score --update limit=20     changes a parameter; the other values are kept
-  lanjobs retry score/main/3,4 --all        runs two finished tasks again
+  lanjobs retry score/main/3,4 --all        reruns these, even if finished
   lanjobs retry score/main/7 --update --set timeout=2h    gives more time while task 7 runs, and retries nothing`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
