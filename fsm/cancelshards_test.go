@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -169,5 +170,14 @@ func TestTheTaskOfALauncherTakesItsChildAlong(t *testing.T) {
 	l.endAs(p.Fence, task.Outcome{End: task.EndCancelled})
 	if child := l.s.Jobs.Get("work"); child.State != task.JobCancelled || child.CancelledBy != c.By {
 		t.Errorf("the child is %s, by %q", child.State, child.CancelledBy)
+	}
+}
+
+func TestARetryOfAStoppingTaskSaysSo(t *testing.T) {
+	l, _ := withTasks(t, stage("main", 3))
+	l.ok(0, cancelShards("j1", 0, 0))
+	results, _ := l.do(0, &RetryJob{Job: "j1", Stage: "main", Shards: []task.Range{{First: 0, Last: 0}}})
+	if err := results[0].Err; err == nil || !strings.Contains(err.Detail, "j1/main/0 was cancelled, and is still stopping") {
+		t.Errorf("the retry answers %v", err)
 	}
 }

@@ -30,7 +30,7 @@ func (s *State) runningAttempts(j *Job, spec *Spec) (attempts []RunningAttempt) 
 			if !st.At(k).State.Leased() {
 				continue
 			}
-			a := RunningAttempt{Stage: i, Shard: k, Before: j.limitsOf(i, k)}
+			a := RunningAttempt{Stage: i, Shard: k, Before: j.LimitsOf(i, k)}
 			a.After = a.Before
 			if lengthens {
 				a.After = a.Before.Longer(spec.Stages[i].TimeLimits())
@@ -50,8 +50,8 @@ func (j *Job) TimeToDeadline(uptime task.Millis) (left task.Millis, ok bool) {
 	return max(at-uptime, 0), ok && j.State == task.JobRunning
 }
 
-// limitsOf returns the time limits of a shard's running attempt.
-func (j *Job) limitsOf(stage, shard int) task.TimeLimits {
+// LimitsOf returns the time limits of a shard's running attempt.
+func (j *Job) LimitsOf(stage, shard int) task.TimeLimits {
 	if own := j.Shard(stage, shard).OwnLimits(); own != nil {
 		return *own
 	}
@@ -61,7 +61,7 @@ func (j *Job) limitsOf(stage, shard int) task.TimeLimits {
 // storeLimits records the limits of running attempts. The job must have its new spec.
 func (e jobEdit) storeLimits(attempts []RunningAttempt) {
 	for _, a := range attempts {
-		followsFromSpec := !a.IsLengthened() && a.After == e.j.limitsOf(a.Stage, a.Shard)
+		followsFromSpec := !a.IsLengthened() && a.After == e.j.LimitsOf(a.Stage, a.Shard)
 		if !followsFromSpec {
 			e.stage(a.Stage).shard(a.Shard).change(func(x *Extra) { x.Limits = &a.After })
 		}

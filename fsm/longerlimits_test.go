@@ -19,7 +19,7 @@ func limitedStage(timeout, stall task.Millis) task.StageSpec {
 func (l *ledger) wantLimits(shard int, timeout, stall task.Millis) {
 	l.t.Helper()
 	want := task.TimeLimits{Timeout: timeout, StallTimeout: stall}
-	if got := l.s.Jobs.Get("j1").limitsOf(0, shard); got != want {
+	if got := l.s.Jobs.Get("j1").LimitsOf(0, shard); got != want {
 		l.t.Errorf("shard %d has the limits %+v, want %+v", shard, got, want)
 	}
 }
@@ -147,7 +147,7 @@ func (j *mJob) noteLimits(spec *task.Spec) {
 func (j *mJob) compareLimits(have *Job, i, k int) error {
 	sh := j.stages[i].shards[k]
 	own := have.Shard(i, k).OwnLimits()
-	if !sh.leased() && own != nil || sh.leased() && have.limitsOf(i, k) != j.limitsOf(i, sh) {
+	if !sh.leased() && own != nil || sh.leased() && have.LimitsOf(i, k) != j.limitsOf(i, sh) {
 		return fmt.Errorf("limits %+v, model %+v", own, sh.limits)
 	}
 	return nil

@@ -78,6 +78,10 @@ func (c *RetryJob) nothingToRetry(j *Job, spec *Spec) *task.Problem {
 		return problemf(task.ErrConflict, "To see what it waits for: "+paste.Command("lanjobs show %s --why", j.ID),
 			"nothing to retry in job %s: it was retried already, and waits for its turn", j.ID)
 	}
+	if ref := c.firstStopping(j); ref != "" {
+		return problemf(task.ErrConflict, "Wait until it has ended: "+paste.Command("lanjobs cancel %s --wait", ref),
+			"nothing to retry in job %s yet: task %s was cancelled, and is still stopping", j.ID, ref)
+	}
 	if c.rerunsByNumber() && !j.State.Final() {
 		return problemf(task.ErrConflict, "Wait until they have ended. To see them: "+paste.Command("lanjobs show %s --shards", j.ID),
 			"nothing to retry in job %s: the tasks that you have named still run, or have not started", j.ID)
@@ -93,6 +97,24 @@ func (c *RetryJob) nothingToRetry(j *Job, spec *Spec) *task.Problem {
 		}
 	}
 	return problemf(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
+}
+
+// firstStopping names a selected shard that was cancelled alone and still has its lease, as JOB/STAGE/N. It returns "" if there is none.
+func (c *RetryJob) firstStopping(j *Job) string {
+	for i := range j.Stages {
+		st, name := &j.Stages[i], j.Spec.Stages[i].Name
+		if c.Stage != "" && c.Stage != name {
+			continue
+		}
+		for _, r := range within(c.Shards, st.Len()) {
+			for k := r.First; k <= r.Last; k++ {
+				if st.At(k).State.Leased() && st.At(k).WasCancelled() {
+					return string(j.ID) + "/" + name + "/" + itoa(k)
+				}
+			}
+		}
+	}
+	return ""
 }
 
 // rerunsByNumber reports whether the retry names shards, and runs them again even if they have succeeded.

@@ -47,7 +47,7 @@ func (v *View) askedAttempt(l *fsm.Lease) askedAttempt {
 	a := askedAttempt{fence: sh.Fence, memoryMB: spec.Resources.MemoryMB, elapsed: now.Sub(sh.Granted)}
 	a.frozen = a.elapsed - sh.Worked(now)
 	if !j.Batched(l.Ref.Stage) {
-		a.timeout = spec.Timeout
+		a.timeout = j.LimitsOf(l.Ref.Stage, l.Ref.Shard).Timeout
 	}
 	return a
 }
