@@ -186,7 +186,7 @@ var topicFiles embed.FS
 // The main help names guideTopics at its top, and advancedTopics at its end.
 var (
 	guideTopics    = []string{"job.yaml", "schedules", "sweep", "test", "watch", "disk", "upgrade", "uninstall"}
-	advancedTopics = []string{"tasks", "queues", "environment", "exit-codes", "lost-quorum", "other-tools", "job.schema.json", "grafana.json", "prometheus-rules.yaml"}
+	advancedTopics = []string{"tasks", "queues", "environment", "exit-codes", "stuck", "lost-quorum", "other-tools", "job.schema.json", "grafana.json", "prometheus-rules.yaml"}
 )
 
 func topicNames() []string { return slices.Concat(guideTopics, advancedTopics) }
@@ -194,6 +194,8 @@ func topicNames() []string { return slices.Concat(guideTopics, advancedTopics) }
 // topic returns the text of a help topic. The topics about job files are generated from the schema.
 func topic(name string) (string, bool) {
 	switch name {
+	case "hung", "hang", "hangs":
+		return topic("stuck")
 	case "job.yaml":
 		return foldHelp(jobfile.SchemaHelp()), true
 	case "job.schema.json":
