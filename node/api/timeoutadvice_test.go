@@ -56,3 +56,24 @@ func TestNoTimeoutIsSuggestedThatATaskMayExceed(t *testing.T) {
 		})
 	}
 }
+
+func TestTimedOutTasksAreNamedBesideACancelledOne(t *testing.T) {
+	c := newCluster(t)
+	c.registerAt(fsm.Level)
+	id := c.submit("name: naps\nshards: 3\nrun: nap\n")
+	fence := c.grant("n1", id, 0, 1)[0]
+	c.confirm("n1", fence)
+	c.exit("n1", id, 0, 1, fence, task.Outcome{End: task.EndTimeout})
+	named := func() string {
+		var j apitype.JobView
+		c.get("/v1/jobs/naps").ok(&j)
+		return j.Stages[0].TimedOutShards
+	}
+	if got := named(); got != "" {
+		t.Errorf("without a cancel: %q", got)
+	}
+	c.do(0, &fsm.CancelShards{Job: id, Stage: "main", Shards: []task.Range{{First: 2, Last: 2}}, By: "anna"})
+	if got := named(); got != "1" {
+		t.Errorf("after a cancel: %q", got)
+	}
+}

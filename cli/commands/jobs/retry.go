@@ -35,7 +35,7 @@ With --wait, the job's result files arrive in the current folder, as with lanjob
   lanjobs retry score --update score.yaml
   lanjobs retry score --update limit=20     changes a parameter; the other values are kept
   lanjobs retry score/main/3,4 --all        reruns these, even if finished
-  lanjobs retry score/main/7 --update --set timeout=2h    gives more time while task 7 runs, and retries nothing`,
+  lanjobs retry score/main/7 --dead --update --set timeout=2h    gives more time while task 7 runs`,
 		Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes,
 		Flags: []command.Flag{
 			{Name: "dead", Value: false, Usage: "retry only the tasks that have failed permanently (the default)"},
@@ -98,6 +98,8 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	} else if u, err = findUpdate(ctx, c, j, file, values); err != nil {
 		return err
 	} else if body.Spec, err = u.prepare(ctx); err != nil {
+		return err
+	} else if err := u.checkWithoutFiles(ctx, body); err != nil {
 		return err
 	}
 	preview := &apitype.RetryPreview{}

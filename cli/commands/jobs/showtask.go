@@ -119,14 +119,15 @@ func stageOf(job *apitype.JobView, name string) apitype.StageView {
 	return apitype.StageView{}
 }
 
-// moreTime returns the command that doubles the timeout of a stage. target is the job, or some of its tasks.
+// moreTime returns the command that doubles the timeout of a stage. target is the job, or some of its tasks. Without --dead, a
+// task that has succeeded before the command is typed would lose its result files, and run again.
 func moreTime(job *apitype.JobView, target string, st apitype.StageView) string {
 	key := "timeout"
 	if len(job.Stages) > 1 { // the plain key would change every stage
 		key = "stages." + st.Name + ".timeout"
 	}
 	doubled := duration.Format(task.Millis(2 * st.TimeoutSeconds * float64(task.Second)))
-	return paste.Command("lanjobs retry %s --update --set %s", target, key+"="+doubled)
+	return paste.Command("lanjobs retry %s --dead --update --set %s", target, key+"="+doubled)
 }
 
 // addLimitFacts says for each stage of a job which tasks were too large for its memory or its timeout.
@@ -143,6 +144,10 @@ func addLimitFacts(a *screen.Answer, j *apitype.JobView) {
 		if len(j.Stages) > 1 {
 			tasks += " of " + st.Name
 		}
-		a.Fact("timeout", tasks+" timed out. If the work needs longer: "+moreTime(j, string(j.ID), st))
+		target := string(j.ID)
+		if st.TimedOutShards != "" {
+			target += "/" + st.Name + "/" + st.TimedOutShards
+		}
+		a.Fact("timeout", tasks+" timed out. If the work needs longer: "+moreTime(j, target, st))
 	}
 }

@@ -29,15 +29,16 @@ import (
 
 // update is a job as it is stored, and as a person has corrected it since.
 type update struct {
-	call      *command.Call
-	job       *apitype.JobView
-	old, spec *task.Spec
-	set       map[string]string // the --set flags of this command
-	values    map[string]string // the values of parameters in this command
-	file      string            // the job file that spec was read from, if any
-	stored    bool              // spec is that of the job's schedule, so the cluster has its files
-	keepsRest bool              // spec is the stored job with other time limits, so the cluster has its files
-	notes     []string          // what the person should know about spec
+	call       *command.Call
+	job        *apitype.JobView
+	old, spec  *task.Spec
+	set        map[string]string // the --set flags of this command
+	values     map[string]string // the values of parameters in this command
+	file       string            // the job file that spec was read from, if any
+	stored     bool              // spec is that of the job's schedule, so the cluster has its files
+	keepsRest  bool              // spec is the stored job with the values of --set, so the cluster has its files
+	whyNoFiles error             // set if spec is the stored job only because the folder lacks its files
+	notes      []string          // what the person should know about spec
 }
 
 func storedSpec(ctx context.Context, c *command.Call, job task.JobID) (*task.Spec, error) {
@@ -65,8 +66,9 @@ func findUpdate(ctx context.Context, c *command.Call, j *apitype.JobView, file s
 	default:
 		err = u.fromFileOrSchedule(ctx)
 	}
-	if errors.Is(err, errNotHere) && u.setsOnlyLimits() {
-		u.notes = []string{"this folder does not have the job's files, so only its time limits were changed."}
+	if errors.Is(err, errNotHere) && u.setsOnly(jobfile.NeedsNoFiles) {
+		u.whyNoFiles = err
+		u.notes = []string{"this folder lacks files of the job, so nothing but the values of --set has changed."}
 		return u, u.fromStoredJob()
 	}
 	if err != nil {

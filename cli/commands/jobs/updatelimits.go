@@ -17,15 +17,16 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file has the update that changes only timeout and stall_timeout. It needs no files, and reaches running tasks.
+// This file has the updates that change only timeout and stall_timeout, or success.at_least. They need no files, and longer time limits
+// reach running tasks.
 
-// setsOnlyLimits reports whether the command has --set, and changes nothing but time limits with it.
-func (u *update) setsOnlyLimits() bool {
-	isOther := func(key string) bool { return !jobfile.IsLimitKey(key) }
+// setsOnly reports whether the command has --set, and changes only keys of one kind with it.
+func (u *update) setsOnly(isOfKind func(key string) bool) bool {
+	isOther := func(key string) bool { return !isOfKind(key) }
 	return len(u.set) > 0 && len(u.values) == 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(u.set)), isOther)
 }
 
-// fromStoredJob takes the job as the cluster has it, with the time limits of --set.
+// fromStoredJob takes the job as the cluster has it, with the values of --set.
 func (u *update) fromStoredJob() error {
 	spec, diags := jobfile.WithLimits(u.old, u.set)
 	if len(diags) > 0 {
@@ -37,11 +38,27 @@ func (u *update) fromStoredJob() error {
 	return nil
 }
 
+// checkWithoutFiles returns an error if a retry would start tasks although the folder lacks the job's files. They would run without the
+// corrections that the person may have made.
+func (u *update) checkWithoutFiles(ctx context.Context, body apitype.RetryBody) error {
+	if u.whyNoFiles == nil {
+		return nil
+	}
+	if body.All {
+		return u.whyNoFiles
+	}
+	preview, err := previewRetry(ctx, u.call, u.job, body)
+	if err != nil || preview.OnlyUpdates {
+		return err
+	}
+	return u.whyNoFiles
+}
+
 // preferStoredJob replaces the job that was read from the folder by the stored one, if only the time limits of --set tell them apart.
 // The folder may have files that the job itself writes, such as its reports. The ledger would take those for a correction, and running
 // tasks would then keep their limits.
 func (u *update) preferStoredJob(ctx context.Context) {
-	if !u.setsOnlyLimits() || u.job.Shards.Active() == 0 {
+	if !u.setsOnly(jobfile.IsLimitKey) || u.job.Shards.Active() == 0 {
 		return
 	}
 	stored, diags := jobfile.WithLimits(u.old, u.set)

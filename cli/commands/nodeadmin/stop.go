@@ -36,7 +36,7 @@ func restartCommand() *command.Command {
 		Name: "restart", Short: "restart the node on this machine", Takes: command.TakesNode | command.TakesOutput,
 		Long: `Stops the node, and starts this version in the background with the same settings. Use it to upgrade one machine by hand
 (lanjobs help upgrade), to start a node that was stopped, or to change the settings below.
-The node keeps its vote. Tasks that can save their work stop and resume, and the others go on. If a setting withdraws
+The node keeps its vote. Tasks that can save their work stop and resume, and the others go on. With --listen, or if a setting withdraws
 a user, a queue or a GPU, tasks that catch SIGTERM stop too.
 If the node runs as a service, use sudo lanjobs service install, which installs this version and restarts the service.`,
 		Flags: append([]command.Flag{
@@ -115,7 +115,8 @@ func runRestart(ctx context.Context, c *command.Call) error {
 		if err := refuseOldCluster(before); err != nil {
 			return err
 		}
-		how := apitype.StopBody{KeepsTasks: !withdrawsRight(cfg.Rules, before)}
+		mayNotReturn := c.Flags.String("listen") != "" // only the new node learns whether it can use the address
+		how := apitype.StopBody{KeepsTasks: !mayNotReturn && !withdrawsRight(cfg.Rules, before)}
 		if err := stopProcess(ctx, c, p, how); err != nil {
 			return err
 		}

@@ -3,7 +3,10 @@ package transfer
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
@@ -28,6 +31,29 @@ var ErrUnwanted = errors.New("the result is not wanted")
 // ErrPostponed is wrapped by an answer of Gate.Refused if the gate reports the error itself at the end. The cluster keeps the result. The
 // error of Results.Finish wraps it if nothing else has failed.
 var ErrPostponed = errors.New("the delivery is postponed")
+
+// askGate calls Gate.Choose. The gate takes each item once, so the person must learn if a retry has made another result since.
+func (r *Results) askGate(ctx context.Context, results []apitype.ResultView) ([]apitype.ResultView, error) {
+	var remade []string
+	for _, v := range results {
+		sum, wasCopied := r.copied.Load(r.NameOf(v))
+		if wasCopied && sum != v.Sum {
+			remade = append(remade, r.NameOf(v))
+		}
+	}
+	chosen, err := r.Gate.Choose(ctx, results)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range remade {
+		isChosen := slices.ContainsFunc(chosen, func(v apitype.ResultView) bool { return r.NameOf(v) == name })
+		if !isChosen {
+			r.Call.Report.WarnOnce(fmt.Sprintf("lanjobs: warning: %s is from before a retry of its task, and counts as up to date. "+
+				"To make it again, move it away and repeat this command.", task.ShowFile(name)))
+		}
+	}
+	return chosen, nil
+}
 
 // tellGate calls Gate.Copied.
 func (r *Results) tellGate(chosen []apitype.ResultView) error {

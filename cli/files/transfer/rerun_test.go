@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"lanjobs/cli/client"
@@ -19,25 +21,85 @@ import (
 	"lanjobs/transport/apitest"
 )
 
-func TestAWaitingCommandReplacesTheResultThatARetryHasDiscarded(t *testing.T) {
-	var content string
+// rerun is a waiting command whose job has one task, with the result "frame".
+type rerun struct {
+	*Results
+	t       *testing.T
+	content string
+	said    strings.Builder
+}
+
+func newRerun(t *testing.T) *rerun {
+	r := &rerun{t: t}
 	api := &apitest.Fake{}
-	api.HandleRaw(apitype.DownloadResult.Request, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, content) })
+	api.HandleRaw(apitype.DownloadResult.Request, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, r.content) })
 	api.Reply(apitype.MarkDelivered, func(*http.Request) apitype.JobView { return apitype.JobView{} })
 	clock := sysclock.New()
-	quiet := &screen.Screen{Clock: clock, Stderr: io.Discard, Quiet: true, Getenv: os.Getenv}
-	call := &command.Call{Clock: clock, Machine: &client.Machine{GOOS: "linux"}, Screen: quiet, Report: report.New(quiet),
+	quiet := &screen.Screen{Clock: clock, Stderr: &r.said, Quiet: true, Getenv: os.Getenv}
+	call := &command.Call{Clock: clock, Input: &command.Input{}, Machine: &client.Machine{GOOS: "linux"}, Screen: quiet, Report: report.New(quiet),
 		API: &client.Client{Conn: transport.HandlerConn{Handler: api}, Clock: clock}}
 	into := t.TempDir()
 	spec := &task.Spec{Dir: into, Stages: []task.StageSpec{{Name: "main", Results: []string{"*"}}}}
-	r := &Results{Call: call, Job: "j1", Into: into, Sources: WatchSources(call, spec, into)}
-	for _, content = range []string{"spoilt", "good"} {
-		frame := apitype.ResultView{Stage: "main", File: task.File{Name: "frame", Size: int64(len(content)), Sum: filestore.SumOfText(content)}}
-		if err := r.copyAll(t.Context(), []apitype.ResultView{frame}, map[string]bool{}); err != nil {
-			t.Fatal(err)
-		}
+	r.Results = &Results{Call: call, Job: "j1", Into: into, Sources: WatchSources(call, spec, into)}
+	return r
+}
+
+func (r *rerun) succeed(content string) error {
+	r.content = content
+	frame := apitype.ResultView{Stage: "main", File: task.File{Name: "frame", Size: int64(len(content)), Sum: filestore.SumOfText(content)}}
+	return r.copyAll(r.t.Context(), []apitype.ResultView{frame}, map[string]bool{})
+}
+
+func (r *rerun) mustSucceed(content string) {
+	r.t.Helper()
+	if err := r.succeed(content); err != nil {
+		r.t.Fatal(err)
 	}
-	if text, _ := os.ReadFile(filepath.Join(into, "frame")); string(text) != "good" || len(r.Done) != 1 {
+}
+
+func (r *rerun) path() string { return filepath.Join(r.Into, "frame") }
+
+func TestAWaitingCommandReplacesTheResultThatARetryHasDiscarded(t *testing.T) {
+	r := newRerun(t)
+	r.mustSucceed("spoilt")
+	r.mustSucceed("good")
+	if text, _ := os.ReadFile(r.path()); string(text) != "good" || len(r.Done) != 1 {
 		t.Errorf("the file has %q, and %d results count as copied", text, len(r.Done))
+	}
+}
+
+func TestARerunReplacesNoResultThatWasEdited(t *testing.T) {
+	r := newRerun(t)
+	r.mustSucceed("spoilt")
+	if err := os.WriteFile(r.path(), []byte("mended"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	err := r.succeed("good")
+	if text, _ := os.ReadFile(r.path()); string(text) != "mended" || err == nil {
+		t.Errorf("the file has %q, and the error is %v", text, err)
+	}
+}
+
+// finishedGate is the record of --sync after all items have arrived.
+type finishedGate struct{ Gate }
+
+func (finishedGate) Choose(context.Context, []apitype.ResultView) ([]apitype.ResultView, error) {
+	return nil, nil
+}
+
+func (finishedGate) Copied(_, _ []apitype.ResultView) error { return nil }
+
+func TestSyncSaysThatItKeepsADiscardedResult(t *testing.T) {
+	r := newRerun(t)
+	r.mustSucceed("spoilt")
+	r.Gate = finishedGate{}
+	r.mustSucceed("spoilt")
+	if r.said.Len() > 0 {
+		t.Errorf("without a rerun: %s", &r.said)
+	}
+	r.mustSucceed("good")
+	r.mustSucceed("good")
+	if strings.Count(r.said.String(), "frame is from before a retry") != 1 {
+		t.Errorf("after a rerun: %s", &r.said)
 	}
 }

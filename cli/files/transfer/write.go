@@ -43,7 +43,7 @@ func (r *Results) write(ctx context.Context, v apitype.ResultView, into string) 
 		return false, err
 	}
 	defer a.root.Close()
-	refusal := r.refusalFor(a)
+	refusal := r.refusalFor(ctx, a)
 	there, isEqual, err := a.look(ctx)
 	switch {
 	case err != nil:
@@ -96,15 +96,21 @@ func (r *Results) open(v apitype.ResultView, into string) (a *arrival, err error
 func (r *Results) isGated(a *arrival) bool { return r.Gate != nil && a.isResult && a.into == r.Into }
 
 // refusalFor returns why a file may not take the place of a different one, or nil.
-func (r *Results) refusalFor(a *arrival) error {
+func (r *Results) refusalFor(ctx context.Context, a *arrival) error {
 	switch {
 	case r.isGated(a):
 		return nil
 	case r.Sources == nil && a.mayBeCut: // the user may not see the inputs, so any file may be one
 		return errMayBeCut
 	}
-	_, isRerun := r.copied.Load(r.NameOf(a.ResultView)) // this command has delivered the result that a retry has discarded since
-	return a.refusal(a.role, r.Force || isRerun)
+	return a.refusal(a.role, r.Force || r.holdsDiscardedResult(ctx, a))
+}
+
+// holdsDiscardedResult reports whether the place of an arrival has the result that this command has copied before a retry, and nobody has
+// changed it. An input does not count, even if it has come back unchanged.
+func (r *Results) holdsDiscardedResult(ctx context.Context, a *arrival) bool {
+	sum, wasCopied := r.copied.Load(r.NameOf(a.ResultView))
+	return wasCopied && a.role == noInput && sum == syncer.SumOf(ctx, a.path)
 }
 
 // look returns the file that has the name of an arrival, or nil, and whether it has its content too.

@@ -63,7 +63,7 @@ func TestWidePsAddsLiveFactsBehindTheColumnsOfScripts(t *testing.T) {
 func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
 	want := []string{`folder +/srv/work\n`, `process +4711\n`, `CPU time +1m15s\n`, `memory +120 MiB, more than twice`, `last printed 9s ago`,
 		`lanjobs exec j7k3q9/segments/9 -- ls -l`, `lanjobs cancel j7k3q9/segments/9`, `48s is left`,
-		`lanjobs retry j7k3q9/segments/9 --update --set stages.segments.timeout=10m\n`}
+		`lanjobs retry j7k3q9/segments/9 --dead --update --set stages.segments.timeout=10m\n`}
 	b := measured(t)
 	b.expect(exit.Done, "show", "transcode/segments/9")
 	mustMatch(t, b.err.String(), want...)
@@ -161,7 +161,10 @@ func TestShowNamesOverrunsTimeoutsAndSignals(t *testing.T) {
 	stage.TimedOut = 1
 	stage.MemoryOverrun = &apitype.OverrunView{Shard: 3, Item: "big.wav", PeakMB: 120, LimitMB: 20}
 	b.expect(exit.Done, "show", "score")
-	mustMatch(t, b.out.String(), `memory +big.wav \(main/3\) .* 120 MiB, .* 20 MiB\n`, `lanjobs retry j7k2xz --update --set timeout=30s\n`)
+	mustMatch(t, b.out.String(), `memory +big.wav \(main/3\) .* 120 MiB, .* 20 MiB\n`, `lanjobs retry j7k2xz --dead --update --set timeout=30s\n`)
+	stage.TimedOutShards = "4"
+	b.expect(exit.Done, "show", "score")
+	mustMatch(t, b.out.String(), `lanjobs retry j7k2xz/main/4 --dead --update --set timeout=30s\n`)
 
 	b.api.dead = []apitype.DeadGroup{{Job: "j7k2xz", Name: "score", Stage: "main", Error: "killed by signal 11", Count: 1, Shards: "17"}}
 	b.expect(exit.Done, "show", "score", "--dead")

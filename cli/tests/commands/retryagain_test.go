@@ -53,7 +53,7 @@ func runningMachine(t *testing.T, submit string, preview apitype.RetryPreview) *
 
 func TestMoreTimeNeedsNoFiles(t *testing.T) {
 	for _, submit := range []string{"submit job.yaml", "run --detach --name score --set timeout=1m --lines list --files *.py -- python3 w.py"} {
-		b := runningMachine(t, submit, apitype.RetryPreview{Lengthened: 1, Effects: []string{"It gets more time."}})
+		b := runningMachine(t, submit, apitype.RetryPreview{OnlyUpdates: true, Lengthened: 1, Effects: []string{"It gets more time."}})
 		b.w.Input.Dir = t.TempDir()
 		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "timeout=1h", "--set", "retry.attempts=2")
 		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "timeout=5")
@@ -67,6 +67,28 @@ func TestMoreTimeNeedsNoFiles(t *testing.T) {
 			t.Errorf("%s: sent %+v", submit, b.sent)
 		}
 	}
+}
+
+func TestALowerAtLeastNeedsNoFiles(t *testing.T) {
+	for _, submit := range []string{"submit job.yaml", "run --detach --name score --lines list --files *.py -- python3 w.py"} {
+		b := runningMachine(t, submit, apitype.RetryPreview{OnlyUpdates: true})
+		b.w.Input.Dir = t.TempDir()
+		b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "stages.main.success.at_least=most")
+		b.expect(exit.Done, "retry", "score", "--update", "--set", "success.at_least=1")
+		if b.sent.Stages[0].Success != (task.Success{Count: 1}) || !b.api.jobs[0].spec.DiffersOnlyInAtLeast(b.sent) {
+			t.Errorf("%s: sent %+v", submit, b.sent)
+		}
+	}
+}
+
+// The person may have corrected the script, and expects the failed tasks to get it.
+func TestAnUpdateFromAWrongFolderStartsNoTask(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{Lengthened: 1})
+	b.w.Input.Dir = t.TempDir()
+	b.expect(exit.BadUsage, "retry", "score", "--update", "--set", "timeout=1h")
+	b.told("no job file in this folder")
+	b.expect(exit.BadUsage, "retry", "score", "--all", "--yes", "--update", "--set", "timeout=1h")
+	b.told("no job file in this folder")
 }
 
 func TestTheChangeThatWithholdsALongerLimitIsNamed(t *testing.T) {

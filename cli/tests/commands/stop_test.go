@@ -198,6 +198,7 @@ func TestRestartKeepsTasksUnlessItWithdrawsARight(t *testing.T) {
 		"--run-as=":            false,
 		"--allow-user=":        false,
 		"--gpus none":          false,
+		"--listen :7001":       false,
 	} {
 		b := newFakeMachine(t)
 		self := &b.api.view.Nodes[0]

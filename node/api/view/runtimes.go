@@ -63,14 +63,16 @@ func addRunTimes(out *apitype.JobView, j *fsm.Job) {
 	var all []task.Millis
 	var slowest float64
 	var longestCut task.Millis
+	var allHidden []hiddenWork
 	isInDoubt := false
 	for i := range j.Stages {
 		times := runTimes(&j.Stages[i], maxSample)
 		hidden := hiddenWorkOf(&j.Stages[i])
 		all = append(all, times...)
+		allHidden = append(allHidden, hidden)
 		longestCut = max(longestCut, hidden.longestCut)
 		st := &out.Stages[i]
-		st.TimedOut = hidden.timedOut
+		st.TimedOut = hidden.timedOut.Len
 		st.P50Seconds, st.P99Seconds, st.SuggestedTimeout = spread(times)
 		switch {
 		case st.SuggestedTimeout == nil:
@@ -81,6 +83,7 @@ func addRunTimes(out *apitype.JobView, j *fsm.Job) {
 			slowest = max(slowest, *st.SuggestedTimeout)
 		}
 	}
+	nameTimedOut(out, allHidden)
 	out.P50Seconds, out.P99Seconds, _ = spread(all)
 	// The job's timeout is for all stages, also for one in which every task has timed out.
 	if !isInDoubt && slowest > longestCut.Seconds() {

@@ -49,6 +49,7 @@ func (v *View) linksOf(id task.NodeID) (links []apitype.LinkView) {
 
 // sharesOf returns what each machine has done of a job, the largest share first.
 func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
+	successes := 0 // more than succeeded, if a retry has discarded some
 	for i := range j.Stages {
 		for _, s := range j.Stages[i].Shares {
 			at := slices.IndexFunc(out, func(x apitype.ShareView) bool { return x.Node == s.Node })
@@ -58,12 +59,15 @@ func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
 			}
 			x := &out[at]
 			x.Done += s.Succeeded
-			x.Share = float64(x.Done) / float64(max(succeeded, x.Done, 1))
+			successes += s.Succeeded
 			x.RunSeconds += s.Run.Seconds()
 			x.CPUSeconds += s.CPU.Seconds()
 			x.TransferSeconds += s.Transfer.Seconds()
 			x.PeakMB = max(x.PeakMB, s.PeakMB)
 		}
+	}
+	for i := range out {
+		out[i].Share = float64(out[i].Done) / float64(max(succeeded, successes, 1))
 	}
 	slices.SortFunc(out, func(a, b apitype.ShareView) int { return cmp.Or(b.Done-a.Done, cmp.Compare(a.NodeName, b.NodeName)) })
 	return out

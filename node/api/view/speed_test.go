@@ -26,4 +26,7 @@ func TestSpeedsAndSharesAreRelative(t *testing.T) {
 	if got := v.sharesOf(j, 4); len(got) != 2 || got[0] != want {
 		t.Errorf("shares: %+v", got)
 	}
+	if got := v.sharesOf(j, 2); got[0].Share != 0.75 || got[1].Share != 0.25 {
+		t.Errorf("shares after two tasks have run again: %+v", got)
+	}
 }

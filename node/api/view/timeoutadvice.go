@@ -6,13 +6,15 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 )
 
 // hiddenWork is what the run times of a stage's successful attempts leave out. It can make a suggested timeout too short.
 type hiddenWork struct {
-	hasResumed bool        // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
-	longestCut task.Millis // the longest attempt that a timeout has stopped
-	timedOut   int         // the shards that have failed or wait because their last attempt timed out
+	hasResumed   bool         // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
+	longestCut   task.Millis  // the longest attempt that a timeout has stopped
+	timedOut     task.Numbers // the shards that have failed or wait because their last attempt timed out
+	hasCancelled bool         // somebody has cancelled a single shard
 }
 
 // hiddenWorkOf reads every shard of a stage, because a sample would miss the one slow item.
@@ -22,6 +24,9 @@ func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
 	}
 	for k := range st.Len() {
 		sh := st.At(k)
+		if sh.State == task.ShardFailed && sh.WasCancelled() {
+			w.hasCancelled = true
+		}
 		history := sh.History()
 		if len(history) == 0 {
 			continue
@@ -33,8 +38,8 @@ func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
 			}
 		}
 		isUnfinished := sh.State == task.ShardFailed || sh.State == task.ShardPending
-		if isUnfinished && history[len(history)-1].Outcome.End == task.EndTimeout {
-			w.timedOut++
+		if isUnfinished && !sh.WasCancelled() && history[len(history)-1].Outcome.End == task.EndTimeout {
+			w.timedOut.Add(k)
 		}
 	}
 	return w
@@ -54,6 +59,18 @@ func mayHaveResumed(sh *fsm.Shard) bool {
 		return !hadSucceeded
 	}
 	return false
+}
+
+// nameTimedOut sets StageView.TimedOutShards. hidden has an entry for each stage.
+func nameTimedOut(out *apitype.JobView, hidden []hiddenWork) {
+	if !slices.ContainsFunc(hidden, func(w hiddenWork) bool { return w.hasCancelled }) {
+		return
+	}
+	for i := range hidden {
+		if numbers := &hidden[i].timedOut; numbers.Len > 0 && numbers.Complete() {
+			out.Stages[i].TimedOutShards = numbers.String()
+		}
+	}
 }
 
 // refutes reports whether a timeout of so many seconds may be too short for the stage.

@@ -176,6 +176,9 @@ type StageView struct {
 	// single job is requested.
 	TimedOut      int          `json:"timed_out,omitempty"`
 	MemoryOverrun *OverrunView `json:"memory_overrun,omitempty"`
+	// TimedOutShards has their numbers, as in 3,10-19. It is set only if a retry of the whole job would also start tasks that somebody has
+	// cancelled one by one, and if the numbers fit on a line.
+	TimedOutShards string `json:"timed_out_shards,omitempty"`
 	// StartedOver names the work that has started over in the stage's workdir after an interruption, and RanAgain the work that has run
 	// again there after a failure. Each has up to 1,000 names, and is set only when a single job is requested.
 	StartedOver []string `json:"started_over,omitempty"`

@@ -12,16 +12,23 @@ import (
 // LimitKeys are the keys of a job file that limit the time of an attempt.
 var LimitKeys = []string{"timeout", "stall_timeout"}
 
+const atLeastKey = "success.at_least"
+
 // IsLimitKey reports whether a key of --set is one of LimitKeys, for all stages or as in stages.NAME.timeout.
-func IsLimitKey(key string) bool {
+func IsLimitKey(key string) bool { return slices.Contains(LimitKeys, withoutStage(key)) }
+
+// NeedsNoFiles reports whether WithLimits can apply a key of --set.
+func NeedsNoFiles(key string) bool { return IsLimitKey(key) || withoutStage(key) == atLeastKey }
+
+func withoutStage(key string) string {
 	if rest, namesStage := strings.CutPrefix(key, "stages."); namesStage {
 		_, key, _ = strings.Cut(rest, ".")
 	}
-	return slices.Contains(LimitKeys, key)
+	return key
 }
 
-// WithLimits returns a copy of a stored job with other time limits, and needs none of the files that the job names. set has values of
-// --set for which IsLimitKey is true. The copy's job file has them too, so that a later update keeps them.
+// WithLimits returns a copy of a stored job with other time limits or another success.at_least, and needs none of the job's files. set
+// has values of --set for which NeedsNoFiles is true. The copy's job file has them too, for a later update.
 func WithLimits(spec *task.Spec, set map[string]string) (*task.Spec, []task.Diagnostic) {
 	if diags := CheckSet(set); len(diags) > 0 {
 		return nil, diags
@@ -42,9 +49,8 @@ func WithLimits(spec *task.Spec, set map[string]string) (*task.Spec, []task.Diag
 
 // setLimit gives the value of a setting to the stages for which it counts.
 func setLimit(spec *task.Spec, s setting, found *diagnostics) {
-	limit, err := duration.Parse(s.value.Value)
-	if err != nil {
-		found.refuseFlag(s.flag, "the value "+err.Error(), duration.Suggest(s.value.Value, err))
+	change := changeOf(s, found)
+	if change == nil {
 		return
 	}
 	if s.stage != "" && spec.Stage(s.stage) < 0 {
@@ -53,13 +59,34 @@ func setLimit(spec *task.Spec, s setting, found *diagnostics) {
 		return
 	}
 	for i := range spec.Stages {
-		st := &spec.Stages[i]
-		switch {
-		case s.stage != "" && s.stage != st.Name:
-		case s.path[0] == "timeout":
-			st.Timeout = limit
-		default:
-			st.StallTimeout = limit
+		if st := &spec.Stages[i]; s.stage == "" || s.stage == st.Name {
+			change(st)
 		}
 	}
+}
+
+// changeOf returns what a setting does to a stage, or nil if its value is wrong.
+func changeOf(s setting, found *diagnostics) func(*task.StageSpec) {
+	text := s.value.Value
+	key := strings.Join(s.path, ".")
+	if key == atLeastKey {
+		needed, isValid := partOrCount(text)
+		if !isValid {
+			found.refuseFlag(s.flag, "the value is neither a percentage nor a count", suggestShare(text))
+			return nil
+		}
+		return func(st *task.StageSpec) {
+			st.Success.Percent = needed.Percent
+			st.Success.Count = needed.Count
+		}
+	}
+	limit, err := duration.Parse(text)
+	if err != nil {
+		found.refuseFlag(s.flag, "the value "+err.Error(), duration.Suggest(text, err))
+		return nil
+	}
+	if key == "timeout" {
+		return func(st *task.StageSpec) { st.Timeout = limit }
+	}
+	return func(st *task.StageSpec) { st.StallTimeout = limit }
 }
