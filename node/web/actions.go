@@ -41,6 +41,7 @@ var actions = []action{
 	{path: "/jobs/{ref}/cancel", send: onItem(apitype.CancelJob), done: "The job is being cancelled."},
 	{path: "/jobs/{ref}/pause", send: onItem(apitype.PauseJob), done: "No more tasks of this job start until you resume it."},
 	{path: "/jobs/{ref}/resume", send: onItem(apitype.ResumeJob), done: "The job is resumed."},
+	{path: "/jobs/{ref}/priority", send: onItemWith(apitype.SetJobPriority, priorityBody), done: "The priority is changed."},
 	{path: "/jobs/{ref}/delete", send: onItem(apitype.DeleteJob), done: "The job is deleted with its output and files."},
 	{path: "/schedules/{ref}/trigger", send: onItem(apitype.TriggerSchedule), done: "A run has started."},
 	{path: "/schedules/{ref}/pause", send: onItem(apitype.PauseSchedule), done: "The schedule is paused."},
@@ -67,6 +68,14 @@ var actions = []action{
 }
 
 func silence(v *visit) { v.send(apitype.CreateSilence.With(newSilence(v.r.Form)), "") }
+
+func priorityBody(form url.Values) apitype.PriorityBody {
+	priority, err := strconv.Atoi(strings.TrimSpace(form.Get("priority")))
+	if err != nil {
+		return apitype.PriorityBody{} // the API then says which numbers it takes
+	}
+	return apitype.PriorityBody{Priority: &priority}
+}
 
 func drainBody(url.Values) apitype.DrainBody {
 	return apitype.DrainBody{DeadlineSeconds: time.Hour.Seconds()}
@@ -167,6 +176,9 @@ func (v *visit) formPage() string {
 // doneCookie carries the confirmation of an action to the next page.
 const doneCookie = "lanjobs_done"
 
+// otherConfirmations are those of the forms that have handlers of their own.
+var otherConfirmations = []string{allDone, jobAgain, shardsAgain, taskAgain, taskStopped, taskSucceeded, taskHadEnded, timeChanged, channelWorks}
+
 // takeConfirmation returns the confirmation that the previous action stored in a cookie, and deletes the cookie. It accepts only known texts.
 func (s *Site) takeConfirmation(w http.ResponseWriter, r *http.Request) string {
 	c, err := r.Cookie(doneCookie)
@@ -175,7 +187,7 @@ func (s *Site) takeConfirmation(w http.ResponseWriter, r *http.Request) string {
 	}
 	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/", MaxAge: -1})
 	text, err := url.QueryUnescape(c.Value)
-	isKnown := slices.Contains([]string{allDone, jobAgain, shardsAgain, timeChanged, channelWorks}, text) || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })
+	isKnown := slices.Contains(otherConfirmations, text) || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })
 	if err == nil && (isKnown || s.lastTest.Load() == text) {
 		return text
 	}

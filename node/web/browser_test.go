@@ -70,7 +70,7 @@ func TestPagesInABrowser(t *testing.T) {
 	for _, look := range []struct {
 		name, scheme string
 		width        int64
-	}{{"light", "light", 1200}, {"dark", "dark", 1200}, {"phone", "light", 360}} {
+	}{{"light", "light", 1366}, {"dark", "dark", 1200}, {"phone", "light", 360}} {
 		_, err := chromedp.Call(ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: look.scheme}}})
 		if err != nil {
 			t.Fatal(err)
@@ -86,6 +86,7 @@ func TestPagesInABrowser(t *testing.T) {
 			if err != nil || wide {
 				t.Errorf("%s, %s: the page is wider than the window (%v)", look.name, path, err)
 			}
+			checkNumbers(ctx, t, look.name+", "+path)
 			hidden, err := chromedp.Run(ctx, chromedp.Evaluate[[]string](hiddenMenuEntries))
 			if err != nil || len(hidden) > 0 {
 				t.Errorf("%s, %s: the menu hides %q (%v)", look.name, path, hidden, err)

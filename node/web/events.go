@@ -124,8 +124,11 @@ func say(e namedEvent) string {
 	if strings.HasPrefix(text, "SHARDS") && e.Item == "" {
 		shards = "T" + shards[1:]
 	}
-	if e.Kind == task.EventAlertOpen || e.Kind == task.EventAlertClose {
+	switch e.Kind {
+	case task.EventAlertOpen, task.EventAlertClose, task.EventJobRetry:
 		e.Reason = prose(e.Reason)
+	case task.EventLeaseRelease, task.EventShardState:
+		e.Reason = apitype.NameSignal(e.Reason)
 	}
 	var details []string
 	if e.Item != "" {

@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
 	"lanjobs/task/text/clip"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -25,6 +26,7 @@ type jobData struct {
 	Table    *itemTable
 	Timeline *picture
 
+	IsExec     bool
 	RepairedBy task.JobID // the later run that has succeeded at the same work
 
 	Tab       string // which of the following is shown: "output", "events" or "file"
@@ -51,7 +53,7 @@ func oneJob(v *visit) any {
 	if v.err != nil {
 		return nil
 	}
-	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Table: table}
+	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Table: table, IsExec: v.isExec(&job)}
 	if !job.State.Final() && job.Shards.Total <= maxExplained {
 		d.Why = reasons(v, job.ID)
 	}
@@ -70,6 +72,33 @@ func (d *jobData) HasOneTask() bool { return len(d.Job.Stages) == 1 && d.Job.Wor
 
 // Faults returns the sentences about the machines that fail the job.
 func (d *jobData) Faults() []string { return roster.Faults(d.Job.Faults) }
+
+// Labels returns the labels of the job, without the one that lanjobs itself adds for a reader of the output.
+func (d *jobData) Labels() []task.KV {
+	_, own := partition(d.Job.Labels, func(label task.KV) bool { return label.Name == readerLabel })
+	return own
+}
+
+// StageNotes says which tasks were too large for the limits of their stage, and which ran again after a success.
+func (d *jobData) StageNotes() (notes []string) {
+	for _, stage := range d.Job.Stages {
+		if o := stage.MemoryOverrun; o != nil {
+			name := nameOf(&apitype.ShardView{Stage: stage.Name, Shard: o.Shard, Item: o.Item})
+			notes = append(notes, "Memory: "+name.String()+" was measured at "+o.Text()+".")
+		}
+		if stage.TimedOut > 0 {
+			tasks := wording.Count(stage.TimedOut, "task")
+			if len(d.Job.Stages) > 1 {
+				tasks += " of " + stage.Name
+			}
+			notes = append(notes, tasks+" timed out.")
+		}
+		if stage.Rerun != nil {
+			notes = append(notes, "Run again after a success: "+groupName(stage.Rerun)+".")
+		}
+	}
+	return notes
+}
 
 // Shares returns the rows of the table of machines.
 func (d *jobData) Shares() []apitype.ShareView { return roster.Shares(d.Job.Machines) }

@@ -82,6 +82,12 @@ func jobList(v *visit) any {
 		d.Jobs = foldRuns(d.Jobs, task.JobID(v.query.Get("open")))
 		linkFolds(d.Jobs, v.query)
 	}
+	for _, row := range d.Jobs {
+		label := againLabel(row.JobView)
+		if label != "" && !v.isExec(&row.JobView) {
+			row.Again = label
+		}
+	}
 	if jobs.Next != "" {
 		v.query.Del("open")
 		v.query.Set("after", jobs.Next)

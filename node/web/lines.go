@@ -31,6 +31,7 @@ type jobRow struct {
 	apitype.JobView
 	Gist       string     // distinguishes it from other lines of its name
 	RepairedBy task.JobID // the later run that has succeeded at the same work
+	Again      string     // the label of its retry button, if it has one
 	IsEarlier  bool       // it stands below a newer run of its line
 	Earlier    *fold      // set in the first row of a line that has earlier finished runs
 

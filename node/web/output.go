@@ -36,14 +36,14 @@ const (
 )
 
 type shardData struct {
-	Job     apitype.JobView
-	Shard   *apitype.ShardView
+	askedTask
+	IsExec  bool
 	Attempt int // the number of the attempt whose log is shown
 	Times   bool
 	Search  string
 	Found   *apitype.FoundOutput // the search results, or nil if the user did not search
 	Names   []shardName          // of the shard of each line in Found
-	Files   *gallery             // the shard's results, or the files of its failed task
+	Files   *gallery             // the shard's results, or the files of its failed or cancelled task
 	Output  *logPiece
 	Tail    string // the last lines that the ledger has; set if the end of the log is missing
 }
@@ -55,7 +55,7 @@ func oneShard(v *visit) any {
 	w.from = v.number("offset", v.query.Get("from"))
 	w.to = v.number("offset", v.query.Get("to"))
 	v.Title = job.Name + " / " + nameOf(&shard).String()
-	d := shardData{Job: job, Shard: &shard, Attempt: w.attempt, Times: w.times != "", Search: v.query.Get("q")}
+	d := shardData{askedTask: askedTask{job, &shard}, IsExec: v.isExec(&job), Attempt: w.attempt, Times: w.times != "", Search: v.query.Get("q")}
 	if job.HasResults && v.err == nil {
 		d.loadFiles(v)
 	}
@@ -78,7 +78,7 @@ func oneShard(v *visit) any {
 	return d
 }
 
-// loadFiles gets some results of the shard or, if it has not succeeded, the files that its last failure left.
+// loadFiles gets some results of the shard or, if it has not succeeded, the files that its last failure or a cancel left.
 func (d *shardData) loadFiles(v *visit) {
 	query := url.Values{"stage": {d.Shard.Stage}, "shards": {strconv.Itoa(d.Shard.Shard)}}
 	if d.Shard.State != task.ShardSucceeded.String() {
@@ -90,7 +90,7 @@ func (d *shardData) loadFiles(v *visit) {
 
 // searchJob loads the page that searches the logs of all of a job's shards.
 func searchJob(v *visit) any {
-	d := shardData{Job: v.askedJob(), Search: v.query.Get("q")}
+	d := shardData{askedTask: askedTask{Job: v.askedJob()}, Search: v.query.Get("q")}
 	d.search(v, url.Values{"limit": {"100"}})
 	v.Title = "Output of " + d.Job.Name
 	return d
@@ -114,7 +114,7 @@ func (d *shardData) search(v *visit, where url.Values) {
 // askedLog returns the log that a page's URL names.
 func (v *visit) askedLog() logWindow {
 	w := logWindow{job: task.JobID(v.r.PathValue("job")), stage: v.r.PathValue("stage"), limit: shownOutput}
-	w.shard, w.attempt = int(v.number("shard", v.r.PathValue("shard"))), int(v.number("attempt", v.query.Get("attempt")))
+	w.shard, w.attempt = int(v.number("task", v.r.PathValue("shard"))), int(v.number("attempt", v.query.Get("attempt")))
 	if v.query.Get("times") != "" {
 		w.times = v.Now.Format("Z07:00")
 	}

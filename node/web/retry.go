@@ -17,6 +17,7 @@ import (
 const (
 	jobAgain    = "The tasks that did not succeed are retried."
 	shardsAgain = "These tasks run again."
+	taskAgain   = "The task runs again."
 )
 
 // retry is one request that a retry button makes.
@@ -73,14 +74,18 @@ func (v *visit) previewRetries(retries []retry, keep bool) (all []retryNotes, ca
 	for _, r := range retries {
 		r.body.KeepFinished = keep
 		preview := v.get(apitype.PreviewRetry.At(r.job).With(r.body))
-		if errors.Is(v.err, task.ErrConflict) {
+		if errors.Is(v.err, task.ErrConflict) && !r.body.All { // with All, a retry that came through after all would discard a result unasked
 			v.err = nil // if something stands in its way, the retry itself says so
 		}
-		if len(preview.Notes) == 0 {
+		notes := preview.Notes
+		if preview.Discarded != nil {
+			notes = slices.Insert(notes, 0, "It discards the result of "+groupName(preview.Discarded)+", which has succeeded.")
+		}
+		if len(notes) == 0 {
 			continue
 		}
 		canKeep = canKeep || preview.Keepable > 0
-		all = addNotes(all, v.get(apitype.GetJob.At(r.job)), preview.Notes)
+		all = addNotes(all, v.get(apitype.GetJob.At(r.job)), notes)
 	}
 	return all, canKeep
 }
@@ -102,6 +107,17 @@ func addNotes(all []retryNotes, job apitype.JobView, notes []string) []retryNote
 // retryJob retries all of a job that has failed or was cancelled.
 func retryJob(v *visit) {
 	v.sendRetries([]retry{{v.r.PathValue("ref"), apitype.RetryBody{Dead: true}}}, jobAgain)
+}
+
+// rerunTask runs a task again that has succeeded.
+func rerunTask(v *visit) {
+	v.loadFrame("Jobs")
+	t := v.taskToChange("run a task again", task.RerunByNumber)
+	if v.err != nil {
+		return
+	}
+	body := apitype.RetryBody{Stage: t.Shard.Stage, Shards: t.number(), All: true}
+	v.sendRetries([]retry{{string(t.Job.ID), body}}, taskAgain)
 }
 
 // retryFailed retries groups of failed shards. Each query parameter "of" names a group as JOB/STAGE/SHARDS.

@@ -32,7 +32,9 @@ func (n shardName) String() string {
 const maxItem = 60
 
 func nameOf(s *apitype.ShardView) shardName {
-	return shardName{Item: cmp.Or(s.Subject(maxItem), clip.Middle(s.PinnedName, maxItem)), Ref: s.Ref()}
+	shown := *s
+	shown.Item = itemText(s.Item)
+	return shardName{Item: cmp.Or(shown.Subject(maxItem), clip.Middle(s.PinnedName, maxItem)), Ref: s.Ref()}
 }
 
 // noteBelow is like shardNote, but does not repeat the reason for which the shard in the row above waits.
@@ -48,18 +50,20 @@ func noteBelow(above string, s *apitype.ShardView) string {
 func shardNote(s *apitype.ShardView) string {
 	shown := *s
 	shown.Why = whyText(s)
+	shown.Last = apitype.NameSignal(s.Last)
 	return clip.End(wholeNote(&shown), 140)
 }
 
 // whyText returns the reason for the state of a shard, without the API's word for one that has failed. The state stands beside it.
 func whyText(s *apitype.ShardView) string {
-	switch {
-	case s.Why == "":
+	if s.Why == "" {
 		return ""
-	case s.State == task.ShardFailed.String():
-		return s.Failure()
 	}
-	return s.WhyForPeople()
+	why := s.WhyForPeople()
+	if s.State == task.ShardFailed.String() {
+		why = s.Failure()
+	}
+	return strings.Replace(why, s.Last, apitype.NameSignal(s.Last), 1)
 }
 
 // wholeNote says in a table what the other columns do not: how far a shard is, why it waits, or what went wrong.

@@ -63,6 +63,9 @@ func New(c Config) *Site {
 	mux.Handle("POST /jobs/{act}", s.form(actOnAll))
 	mux.Handle("POST /jobs/retry", s.form(retryAll))
 	mux.Handle("POST /jobs/{ref}/retry", s.form(retryJob))
+	mux.Handle("POST /jobs/{job}/{stage}/{shard}/stop", s.form(stopTask))
+	mux.Handle("POST /jobs/{job}/{stage}/{shard}/time", s.form(giveTime))
+	mux.Handle("POST /jobs/{job}/{stage}/{shard}/again", s.form(rerunTask))
 	mux.Handle("POST /schedules/{ref}/time", s.form(changeTime))
 	mux.Handle("POST /dead/retry", s.form(retryFailed))
 	mux.Handle("POST /cluster", s.form(page{menu: "Cluster", file: "cluster", load: checkCode}.show))
@@ -126,6 +129,9 @@ var pages = []page{
 	{"/jobs", "Jobs", "jobs", jobList},
 	{"/jobs/{job}", "Jobs", "job", oneJob},
 	{"/jobs/{job}/{stage}/{shard}", "Jobs", "shard", oneShard},
+	{"/jobs/{job}/{stage}/{shard}/facts", "Jobs", "facts", liveFacts},
+	{"/jobs/{job}/{stage}/{shard}/stop", "Jobs", "stop", askToStop},
+	{"/jobs/{job}/{stage}/{shard}/time", "Jobs", "time", askForTime},
 	{"/jobs/{job}/output", "Jobs", "output", jobOutput},
 	{"/jobs/{job}/cancel", "Jobs", "cancel", askToCancel},
 	{"/jobs/{job}/delete", "Jobs", "delete", askToDelete},

@@ -10,6 +10,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -45,6 +46,7 @@ func (a *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 		a.serveCluster()
 		a.serveFilm()
 		a.serveSweep()
+		a.serveTasks()
 	})
 	return transport.HandlerConn{Handler: a}.RoundTrip(r)
 }
@@ -77,7 +79,7 @@ func (a *fakeAPI) serveWrites() {
 }
 
 func (a *fakeAPI) serveCluster() {
-	a.ReplyJSON(apitype.GetStatus, golden("status"))
+	a.ReplyJSON(apitype.GetStatus, strings.Replace(golden("status"), `"level": 1`+"\n", `"level": `+strconv.Itoa(task.CancellingTasks.Level)+"\n", 1))
 	a.ReplyJSON(apitype.ListDead, golden("dead"))
 	a.ReplyJSON(apitype.ListSchedules, golden("schedules"))
 	a.ReplyJSON(apitype.GetSchedule, golden("schedule"))
@@ -151,13 +153,16 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 // paths has an example URL for each page.
 var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory",
 	"/jobs/j7k3q9/cancel", "/jobs/j7k3q9/output", "/jobs/j7k3q9?tab=events", "/jobs/j7k3q9?tab=file", "/jobs/jfilm", "/jobs/jsweep", "/jobs/jsweep/delete", "/jobs/jfilm/results", "/jobs/jfilm/main/0", "/jobs/jfilm/main/0/file?name=out/frame1.png",
+	"/jobs/jtask", "/jobs/jtask/main/0", "/jobs/jtask/main/0/facts", "/jobs/jtask/main/0/stop", "/jobs/jtask/main/0/time", "/jobs/jtask/main/1", "/jobs/jtask/main/2",
 	"/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster",
 	"/jobs/jfilm/main/0/file/film?name=out/film.mkv", "/new", "/new?recipe=film", "/new?from=jfilm", "/new?edit=jfilm"}
 
 var (
 	links = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
 	forms = regexp.MustCompile(`<form method="post" action="([^"]*)"`)
-	parts = regexp.MustCompile(`<[a-z]+ [^>]*data-topics="[^>]*>`)
+	// asksOrReports matches the forms of a task that answer with a page.
+	asksOrReports = regexp.MustCompile(`^/jobs/.*/(time|again)$`)
+	parts         = regexp.MustCompile(`<[a-z]+ [^>]*data-topics="[^>]*>`)
 )
 
 // Every page renders from the API's responses, and links only to pages and actions that exist.
@@ -190,7 +195,7 @@ func TestPagesHaveNoBrokenLinks(t *testing.T) {
 			}
 		}
 		for _, m := range forms.FindAllStringSubmatch(page, -1) {
-			if strings.HasPrefix(m[1], "/theme") || m[1] == "/cluster" { // these forms have their own handlers
+			if strings.HasPrefix(m[1], "/theme") || m[1] == "/cluster" || asksOrReports.MatchString(m[1]) { // these forms have their own handlers
 				continue
 			}
 			api.asked = nil
@@ -240,7 +245,7 @@ func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 	h := site(&fakeAPI{role: "viewer"})
 	for _, path := range paths {
 		code, page := visitPage(t, h, path)
-		forOperators := strings.HasPrefix(path, "/new") || strings.HasSuffix(path, "/delete") || strings.HasSuffix(path, "/cancel")
+		forOperators := strings.HasPrefix(path, "/new") || slices.Contains([]string{"delete", "cancel", "stop", "time"}, path[strings.LastIndex(path, "/")+1:])
 		if (code == http.StatusOK) == forOperators || len(forms.FindAllString(page, -1)) > 1 || strings.Contains(page, "encode.sh") {
 			t.Errorf("%s for a viewer (%d) has a form or a job file", path, code)
 		}

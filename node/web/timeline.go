@@ -223,7 +223,7 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 			b.Y = y
 			p.Used[b.Class] = true
 			if at.named {
-				b.Ref, b.Title = at.name.Ref, wording.JoinFacts(at.name.String(), clip.End(cmp.Or(at.Reason, at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
+				b.Ref, b.Title = at.name.Ref, wording.JoinFacts(at.name.String(), clip.End(cmp.Or(apitype.NameSignal(at.Reason), at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
 			}
 			l.Bars = append(l.Bars, b)
 		}
@@ -306,7 +306,7 @@ func (p *picture) tell(t *apitype.Timeline, a axis) {
 			sentences = []string{"Not shown: " + wording.Count(n, "earlier attempt") + "."}
 		}
 		for _, at := range newest(r.Attempts, maxMarks) {
-			at.Reason = clip.End(at.Reason, 80)
+			at.Reason = clip.End(apitype.NameSignal(at.Reason), 80)
 			sentences = append(sentences, at.Say(t.Name(at.Node), a.say))
 		}
 		return story{nameOfRow(&r), strings.Join(sentences, " ")}

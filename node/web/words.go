@@ -1,9 +1,12 @@
 package web
 
 import (
+	"fmt"
 	"strings"
 
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/clip"
 	"lanjobs/task/text/lazy"
 )
 
@@ -37,7 +40,29 @@ func prose(sentence string) string {
 // ruleText is like prose for the description of an alert rule, which quotes no text of a user.
 func ruleText(about string) string { return strings.ReplaceAll(about, " shard", " task") }
 
-var loginID = lazy.Regexp(` \(c[0-9a-f]{11}\)$`)
+// readerLabel is the name of the label that marks a job whose output somebody reads. No person has set it.
+const readerLabel = "lanjobs/output"
+
+// videoPart matches an item of the recipe video. Its second cell only repeats the number of frames, as a weight.
+var videoPart = lazy.Regexp(`^(part \d+ \(frames \d+-\d+\)),\d+$`)
+
+// itemText returns an item as a page names it.
+func itemText(item string) string { return videoPart().ReplaceAllString(item, "$1") }
+
+// groupName names some tasks by their numbers, and adds their first items.
+func groupName(g *apitype.TaskGroup) string {
+	name := taskNumbers(g.Stage, clip.End(g.Shards, maxItem))
+	if len(g.Items) == 0 {
+		return name
+	}
+	items := strings.Join(task.Map(g.Items, func(item string) string { return clip.Middle(itemText(item), maxItem) }), ", ")
+	if more := g.ItemCount - len(g.Items); more > 0 {
+		items += fmt.Sprintf(" and %d more", more)
+	}
+	return name + " (" + items + ")"
+}
+
+var loginID = lazy.Regexp(` \(c[0-9a-f]{11}\)`)
 
 // person returns who has done something, without the id of the login. The audit log has that id.
 func person(by string) string { return loginID().ReplaceAllString(by, "") }

@@ -1,0 +1,110 @@
+package web
+
+import (
+	"net/url"
+	"strconv"
+
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+// askedTask is the task that a page's URL names. Its methods decide which buttons the task gets.
+type askedTask struct {
+	Job   apitype.JobView
+	Shard *apitype.ShardView
+}
+
+func (v *visit) askedTask() askedTask {
+	return askedTask{Job: v.askedJob(), Shard: new(v.askedShard())}
+}
+
+// taskToChange is like askedTask for a page that changes the task. It refuses viewers, and clusters with a member that lacks a feature.
+// The page's frame must be loaded.
+func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
+	t := v.askedTask()
+	if v.err != nil {
+		return t
+	}
+	tooOld := needs.Unsupported(v.Status.Oldest())
+	switch {
+	case !v.Operator():
+		v.err = task.NewProblem(task.ErrNotAllowed, "Only an operator or admin can "+verb+".", "")
+	case tooOld != nil:
+		v.err = tooOld
+	}
+	return t
+}
+
+// Link returns the URL of the task's page.
+func (t askedTask) Link() string { return shardLink(t.Job.ID, t.Shard.Stage, t.Shard.Shard) }
+
+// Runs reports whether a machine has the task now.
+func (t askedTask) Runs() bool {
+	return t.Shard.State == task.ShardRunning.String() || t.Shard.State == task.ShardAssigned.String()
+}
+
+// IsStopping reports whether a person has cancelled the task, and it has not ended yet.
+func (t askedTask) IsStopping() bool { return t.Runs() && t.Shard.CancelledBy != "" }
+
+// StopLink returns the URL of the question before a stop, or "" if there is nothing to stop. It has the attempt's fence, so that a page
+// which is out of date cannot stop a later attempt.
+func (t askedTask) StopLink() string {
+	waitsInOpenStage := t.Shard.State == task.ShardPending.String() || t.Shard.State == "backoff"
+	canBeStopped := t.Runs() && !t.IsStopping() || waitsInOpenStage
+	if !canBeStopped {
+		return ""
+	}
+	return withQuery(t.Link()+"/stop", url.Values{"fence": {strconv.FormatUint(uint64(t.Shard.Fence), 10)}})
+}
+
+// Timeout returns the timeout of the task's stage in seconds, or 0 if it has none.
+func (t askedTask) Timeout() float64 {
+	stage := stageOf(&t.Job, t.Shard.Stage)
+	if stage == nil {
+		return 0
+	}
+	return stage.TimeoutSeconds
+}
+
+// CanGetTime reports whether a longer timeout would help the task.
+func (t askedTask) CanGetTime() bool { return t.Runs() && !t.IsStopping() && t.Timeout() > 0 }
+
+// HasResult reports whether another run would replace a success. A task whose work another job has done would only be skipped again.
+func (t askedTask) HasResult() bool {
+	return t.Shard.State == task.ShardSucceeded.String() && t.Shard.Skipped == ""
+}
+
+// EndedWithoutResult reports whether the task has failed or was cancelled.
+func (t askedTask) EndedWithoutResult() bool {
+	return t.Shard.State == task.ShardFailed.String() || t.Shard.State == task.ShardCancelled.String()
+}
+
+// WasCancelled reports whether the task was cancelled, alone or with its job.
+func (t askedTask) WasCancelled() bool {
+	return t.Shard.CancelledBy != "" || t.Shard.State == task.ShardCancelled.String()
+}
+
+// StoringMachine returns the machine that has yet to store the files of the cancelled task, or "".
+func (t askedTask) StoringMachine() string {
+	for _, coming := range t.Job.ComingFiles {
+		if coming.Stage == t.Shard.Stage && coming.Shard == t.Shard.Shard {
+			return coming.NodeName
+		}
+	}
+	return ""
+}
+
+// number returns the task's number in the form that requests take.
+func (t askedTask) number() []task.Range {
+	return []task.Range{{First: t.Shard.Shard, Last: t.Shard.Shard}}
+}
+
+// isExec reports whether an operator looks at a job of lanjobs exec, which runs only once. Only its spec tells it from a job that
+// somebody has given the same name.
+func (v *visit) isExec(job *apitype.JobView) bool {
+	if job.Name != task.ExecName || !v.Operator() {
+		return false
+	}
+	spec, _ := v.try(apitype.GetJobSpec.At(job.ID))
+	return spec.IsExec()
+}
