@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
 )
 
 type eventsData struct {
@@ -87,7 +88,7 @@ var sentences = map[task.EventKind]string{
 	task.EventNodeRole: "A role change was requested for NODE: TO", task.EventNodeRemove: "NODE was removed",
 	task.EventTokenCreate: "The token REASON was created", task.EventTokenUse: "The token REASON was used", task.EventTokenRemove: "The token REASON was revoked",
 	task.EventClientAdmit: "Access was given to REASON", task.EventClientRemove: "Access for REASON was revoked",
-	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Failed work runs again",
+	task.EventJobSubmit: "The job was submitted", task.EventJobState: "The job STATE", task.EventJobCancel: "The job is being cancelled", task.EventJobRetry: "Work runs again",
 	task.EventJobCollect: "The job was old and was removed from the list", task.EventJobPause: "The job was paused", task.EventJobResume: "The job was resumed",
 	task.EventJobRemove:   "The job was deleted with its output and files",
 	task.EventJobPriority: "The priority was changed from FROM to TO", task.EventJobExpire: "The job ran out of time", task.EventStageState: "Stage STAGE STATE",
@@ -111,6 +112,22 @@ var stateVerbs = map[string]string{
 	"pending": "waits", "running": "runs", "open": "began", "partial": "partly succeeded", "cancelled": "was cancelled", "skipped": "was skipped", "waiting": "waits",
 }
 
+// retrySentence returns the sentence and the detail of a retry, whose reason reads "3 shards" or "0 shards, updated to the spec SUM".
+func retrySentence(reason string) (sentence, detail string) {
+	sentence = sentences[task.EventJobRetry]
+	number, update, _ := strings.Cut(reason, " shards")
+	count, err := strconv.Atoi(number)
+	switch {
+	case err != nil:
+		return sentence, reason
+	case update == "":
+		return sentence, wording.Count(count, "task")
+	case count == 0:
+		return "The job was updated", ""
+	}
+	return "The job was updated, and work runs again", wording.Count(count, "task")
+}
+
 // say describes an event in one sentence.
 func say(e namedEvent) string {
 	text := sentences[e.Kind]
@@ -125,8 +142,10 @@ func say(e namedEvent) string {
 		shards = "T" + shards[1:]
 	}
 	switch e.Kind {
-	case task.EventAlertOpen, task.EventAlertClose, task.EventJobRetry:
+	case task.EventAlertOpen, task.EventAlertClose:
 		e.Reason = prose(e.Reason)
+	case task.EventJobRetry:
+		text, e.Reason = retrySentence(e.Reason)
 	case task.EventLeaseRelease, task.EventShardState:
 		e.Reason = apitype.NameSignal(e.Reason)
 	}

@@ -79,6 +79,9 @@ func TestButtonsOfATaskInABrowser(t *testing.T) {
 			{"/jobs/jtask/main/2", "", []string{".acts button"}, "/v1/jobs/jtask/retry", shardsAgain},
 			{"/jobs/jtask", "main > details summary", []string{"[action$=priority] button"}, "/v1/jobs/jtask/priority", "The priority is changed."},
 		} {
+			api := &fakeAPI{role: "operator"}
+			server := httptest.NewServer(site(api))
+			t.Cleanup(server.Close) // not in the subtest: it waits for the streams of the browser
 			t.Run(fmt.Sprint(c.says, " at ", width), func(t *testing.T) {
 				check := func(_ any, err error) {
 					t.Helper()
@@ -86,10 +89,6 @@ func TestButtonsOfATaskInABrowser(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				api := &fakeAPI{role: "operator"}
-				server := httptest.NewServer(site(api))
-				t.Cleanup(server.Close)
-				t.Cleanup(func() { check(nil, chromedp.Do(ctx, chromedp.Navigate("about:blank"))) }) // the server waits for open streams
 				check(nil, chromedp.Do(ctx, chromedp.EmulateViewport(width, 900), chromedp.Navigate(server.URL+c.page)))
 				if c.open != "" {
 					check(nil, chromedp.Do(ctx, chromedp.Click(c.open)))
@@ -119,7 +118,6 @@ func TestFactsAreFetchedOnlyWhileThePageIsVisible(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	t.Cleanup(server.CloseClientConnections)
 	check(nil, chromedp.Do(ctx, chromedp.Navigate(server.URL+"/jobs/jtask/main/0")))
 	check(chromedp.Run(ctx, chromedp.Poll[bool](`facts.innerText.includes('4242')`)))
 	check(chromedp.Run(ctx, chromedp.Evaluate[int](`{

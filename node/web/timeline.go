@@ -162,7 +162,7 @@ func labelsOfRows(rows []apitype.TimelineRow) []label {
 	items, labels := map[string][]string{}, map[string]map[string]label{}
 	for _, r := range rows {
 		if r.Item != "" {
-			items[r.Stage] = append(items[r.Stage], r.Item)
+			items[r.Stage] = append(items[r.Stage], itemText(r.Item))
 		}
 	}
 	for stage := range items {
@@ -177,7 +177,8 @@ func labelsOfRows(rows []apitype.TimelineRow) []label {
 		case r.Item == "": // a range of numbers
 			return label{Key: name.Item}
 		}
-		l, more := labels[r.Stage][r.Item], strings.TrimPrefix(name.Item, clip.Middle(r.Item, maxItem))
+		item := itemText(r.Item)
+		l, more := labels[r.Stage][item], strings.TrimPrefix(name.Item, clip.Middle(item, maxItem))
 		l.Head, l.Rest = clip.End(l.Head, maxItem/2), clip.End(l.Rest, maxItem/3)+more
 		return l
 	})

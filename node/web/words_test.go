@@ -3,6 +3,8 @@ package web
 import (
 	"strings"
 	"testing"
+
+	"lanjobs/task"
 )
 
 func TestPagesHaveNoInternalWords(t *testing.T) {
@@ -23,6 +25,18 @@ func TestPagesHaveNoInternalWords(t *testing.T) {
 	}
 	if got := person(taskOwner + " (schedule)"); got != "bob@pc (schedule)" {
 		t.Errorf("the owner of a scheduled task is %q", got)
+	}
+}
+
+func TestAnUpdateIsNotCalledARetry(t *testing.T) {
+	for reason, want := range map[string]string{
+		"1 shards": "Work runs again: 1 task",
+		"0 shards, updated to the spec feb8e7646fdb": "The job was updated",
+		"2 shards, updated to the spec feb8e7646fdb": "The job was updated, and work runs again: 2 tasks",
+	} {
+		if got := say(namedEvent{Event: task.Event{Kind: task.EventJobRetry, Reason: reason}}); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
 	}
 }
 
