@@ -3,6 +3,7 @@ package web
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -71,7 +72,8 @@ func giveTime(v *visit) {
 func (f *timeForm) send(v *visit, stored *task.Spec) {
 	limit, err := duration.Parse(f.Typed)
 	if err != nil {
-		v.err = task.NewProblem(task.ErrInvalid, "The timeout "+names.Quote(f.Typed)+" "+err.Error()+".", "Write it with a unit, such as 90m or 2h.")
+		detail := fmt.Sprintf("The timeout %s %v (%s).", names.Quote(f.Typed), err, duration.Suggest(f.Typed, err))
+		v.err = task.NewProblem(task.ErrInvalid, detail, "Write it with a unit, such as 90m or 2h.")
 		return
 	}
 	now := duration.Exact(f.Timeout())
