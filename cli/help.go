@@ -186,7 +186,7 @@ var topicFiles embed.FS
 // The main help names guideTopics at its top, and advancedTopics at its end.
 var (
 	guideTopics    = []string{"job.yaml", "schedules", "sweep", "test", "watch", "disk", "upgrade", "uninstall"}
-	advancedTopics = []string{"tasks", "queues", "environment", "exit-codes", "stuck", "lost-quorum", "other-tools", "job.schema.json", "grafana.json", "prometheus-rules.yaml"}
+	advancedTopics = []string{"tasks", "checkpoints", "queues", "environment", "exit-codes", "stuck", "lost-quorum", "other-tools", "job.schema.json", "grafana.json", "prometheus-rules.yaml"}
 )
 
 func topicNames() []string { return slices.Concat(guideTopics, advancedTopics) }

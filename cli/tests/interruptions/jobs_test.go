@@ -134,7 +134,8 @@ var excuses = []struct {
 	places []place
 }{
 	{"it makes no files", []place{
-		{"README.md", "name: count"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"}, {"checkpoints.md", "name: greet"},
+		{"README.md", "name: count"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
+		{"shards.md", "name: greet"}, {"shards.md", "name: sums"}, {"shards.md", "name: welcome"},
 		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
@@ -149,7 +150,7 @@ var excuses = []struct {
 	{"a job that is played does the same", []place{
 		{"tutorial.md", "--on nas"}, {"tutorial.md", "--schedule"}, {"schedules.md", "tesseract"}, {"tasks.md", "task next"}, {"tests.md", "go test"},
 	}},
-	{"the name of its file has the fence, so no two runs are equal", []place{{"checkpoints.md", "make_part"}}},
+	{"the name of its file has the fence, so no two runs are equal", []place{{"shards.md", "make_part"}}},
 	{"it needs a container", []place{{"containers.md", "sweep.py"}, {"containers.md", "name: transcribe"}, {"tasks.md", "name: encode"}, {file: "image.yaml"}}},
 	{"another tool owns its retries; TestNetGuideWithQuickTools interrupts it", []place{
 		{"other-tools.md", "make -j20"}, {"other-tools.md", "LC_ALL=C"}, {"other-tools.md", "{threads}"}, {"other-tools.md", "xargs"},
