@@ -88,7 +88,7 @@ func (p *published) mustAccept(op publishedOperation, contentType string, body a
 	}
 }
 
-// apiGuide is the text of docs/guides/http-api.md.
+// apiGuide is the text of docs/guides/http-api.md and docs/reference/http-api.md.
 type apiGuide struct {
 	t    *testing.T
 	text string
@@ -128,7 +128,11 @@ func TestOpenAPIDescribesTheRequestsOfTheGuide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guide, doc := apiGuide{t, string(text)}, readPublished(t)
+	reference, err := os.ReadFile("../../docs/reference/http-api.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	guide, doc := apiGuide{t, string(text) + string(reference)}, readPublished(t)
 	const target = `([a-z][\w./?=&${}-]*)`
 	var named []publishedOperation
 	for _, pattern := range []string{ // its groups are the method, the target, and a sign of a body
