@@ -108,7 +108,7 @@ func (tree *fileTree) write(t *testing.T, dir string, other bool) {
 	}
 }
 
-// fileFacts is what lanjobs promises to carry of a file (docs/guides/files.md).
+// fileFacts is what lanjobs promises to carry of a file (docs/reference/files.md).
 type fileFacts struct {
 	Size                int
 	Sum                 [4]byte
