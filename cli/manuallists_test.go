@@ -17,7 +17,7 @@ import (
 // The manual lists what the code defines, so a new alert rule or parameter cannot be forgotten there.
 func TestGeneratedListsOfTheManual(t *testing.T) {
 	goldenPart(t, "docs/reference/alerts.md", "alert rules", alertRuleList())
-	goldenPart(t, "docs/guides/video.md", "parameters of video", parameterList(t, "video"))
+	goldenPart(t, "docs/reference/video.md", "parameters of video", parameterList(t, "video"))
 	goldenPart(t, "docs/guides/blender.md", "parameters of blender", parameterList(t, "blender"))
 }
 
