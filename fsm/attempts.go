@@ -35,6 +35,7 @@ func (c *Report) accept(s *State, r *task.Report) *task.Problem {
 	if l == nil || l.Ref != ref || l.Node != c.Node {
 		if c.alreadyReported(s, ref, r.Fence) {
 			s.noteKilledLater(ref, r)
+			s.noteNoFilesFollow(ref, r)
 			return nil
 		}
 		if c.acceptLateSuccess(s, ref, r) {

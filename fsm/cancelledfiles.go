@@ -14,8 +14,8 @@ type ComingFiles struct {
 	Fence       task.Fence
 	Attempt     int
 	Node        task.NodeID
-	Incarnation uint64 // of the node when it reported
-	Since       task.Instant
+	Incarnation uint64       // the latest start of the node that is known to have the attempt
+	Since       task.Instant // when that start of the node began to store the files
 }
 
 // comingWeight is the number of bytes counted for a ComingFiles value.
@@ -49,6 +49,45 @@ func (e shardEdit) dropComing() {
 	}
 }
 
+// resumeComing notes that a node which has started again still holds some cancelled attempts, and so stores their files from the start.
+// held is sorted.
+func (s *State) resumeComing(n *Node, held []task.Fence) {
+	isHeld := func(sh *Shard) bool {
+		coming := sh.extra().Coming
+		if coming == nil || coming.Node != n.Info.ID {
+			return false
+		}
+		_, found := slices.BinarySearch(held, coming.Fence)
+		return found
+	}
+	var jobs []*Job
+	for j := range s.Jobs.Each {
+		if j.Spec.HasResults() && j.hasShard(isHeld) {
+			jobs = append(jobs, j)
+		}
+	}
+	for _, j := range jobs {
+		for i := range j.Stages {
+			for k := range j.Stages[i].Len() {
+				if !isHeld(j.Shard(i, k)) {
+					continue
+				}
+				coming := *j.Shard(i, k).extra().Coming
+				coming.Incarnation = n.Incarnation
+				coming.Since = s.Clock
+				s.edit(j.Seq).stage(i).shard(k).change(func(x *Extra) { x.Coming = &coming })
+			}
+		}
+	}
+}
+
+// noteNoFilesFollow ends the wait for the files of an attempt if its node, after a restart, reports it again without them.
+func (s *State) noteNoFilesFollow(ref task.ShardRef, r *task.Report) {
+	if !r.FilesFollow && s.WantsFiles(ref, r.Fence) {
+		s.edit(s.Jobs.Get(ref.Job).Seq).stage(ref.Stage).shard(ref.Shard).dropComing()
+	}
+}
+
 // HasOrAwaitsFailedFiles reports whether a failed or cancelled attempt of the shard has left files, or may have.
 func (sh *Shard) HasOrAwaitsFailedFiles() bool {
 	return len(sh.extra().Failed) > 0 || sh.extra().Coming != nil
@@ -65,7 +104,7 @@ func (s *State) WantsFiles(ref task.ShardRef, fence task.Fence) bool {
 }
 
 // StoringNode returns the machine that is storing the files of a cancelled attempt of the shard, or will when its task has stopped. It
-// returns nil if waiting for them is of no use: none are coming, or that machine is away, has restarted or has run out of time.
+// returns nil if waiting for them is of no use: none are coming, or that machine is away, has lost the attempt or has run out of time.
 func (s *State) StoringNode(j *Job, stage, shard int, now task.Instant) *Node {
 	sh := j.Shard(stage, shard)
 	if sh.State.Leased() && sh.WasCancelled() && j.KeepsFilesOf(stage, shard) && s.Nodes.At(sh.Node).Online {
@@ -77,6 +116,20 @@ func (s *State) StoringNode(j *Job, stage, shard int, now task.Instant) *Node {
 	}
 	n := s.Nodes.Get(coming.Node)
 	if n == nil || !n.Online || n.Incarnation != coming.Incarnation {
+		return nil
+	}
+	return n
+}
+
+// AwayWithFiles returns the member that went away before it had stored the files of a cancelled attempt of a shard, or nil. It stores them
+// when it starts again.
+func (s *State) AwayWithFiles(sh *Shard) *Node {
+	coming := sh.extra().Coming
+	if coming == nil {
+		return nil
+	}
+	n := s.Nodes.Get(coming.Node)
+	if n == nil || n.Online || n.Gone != "" || n.Incarnation != coming.Incarnation {
 		return nil
 	}
 	return n

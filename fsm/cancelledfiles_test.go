@@ -100,7 +100,7 @@ func TestNobodyWaitsForFilesThatCannotCome(t *testing.T) {
 		"a retry":          {&RetryJob{Job: "j1"}, 0, true},
 		"it takes long":    {&SetOnline{Node: "a", Online: true}, task.MaxKeepTime + 1, false},
 		"it is away":       {&SetOnline{Node: "a"}, 0, false},
-		"it has restarted": {nodeAt("a", 2, Level), 0, false},
+		"it has lost them": {nodeAt("a", 2, Level), 0, false},
 		"a fresh start":    {&RetryJob{Job: "j1", FromStart: true}, 0, false},
 	} {
 		l, fence := withTasks(t, stageWithResults(1))
@@ -110,4 +110,31 @@ func TestNobodyWaitsForFilesThatCannotCome(t *testing.T) {
 			t.Errorf("%s: waits for %+v", name, n)
 		}
 	}
+}
+
+func TestAMachineThatStartsAgainGoesOnStoring(t *testing.T) {
+	l, fence := withTasks(t, stageWithResults(1))
+	l.ok(0, &CancelJob{Job: "j1"})
+	report := cancelledWithFiles(l.s.Leases.Get(fence))
+	expect := func(when string, stores, isAway bool) {
+		t.Helper()
+		storing := l.s.StoringNode(l.s.Jobs.Get("j1"), 0, 0, l.s.Clock)
+		away := l.s.AwayWithFiles(l.shard("j1", 0, 0))
+		if (storing != nil) != stores || (away != nil) != isAway {
+			t.Errorf("%s: stores %t, is away %t", when, storing != nil, away != nil)
+		}
+	}
+	l.ok(0, report, &SetOnline{Node: "a"})
+	expect("it is off", false, true)
+
+	start := nodeAt("a", 2, Level)
+	start.Held = []task.Fence{fence}
+	l.ok(task.MaxKeepTime+1, start)
+	expect("it has started", true, false)
+	l.ok(0, report)
+	expect("it has repeated the report", true, false)
+
+	report.Ended[0].FilesFollow = false
+	l.ok(0, report)
+	expect("it has found no files", false, false)
 }

@@ -613,6 +613,9 @@ func (m *model) report(c *Report) (bool, string) {
 			}
 			m.progress(r.Job)
 		case sh != nil && sh.reported[r.Fence] == c.Node:
+			if !r.FilesFollow && sh.coming == r.Fence {
+				sh.coming = 0
+			}
 		case sh != nil && sh.state == "pending" && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
 			sh.state, sh.due, sh.data, sh.earlier = "done", 0, "", mEarlier{}
 			sh.coming = 0

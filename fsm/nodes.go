@@ -305,6 +305,10 @@ func (c *RegisterNode) apply(s *State) Result {
 	for _, l := range gone {
 		s.editLeased(l).endAttempt(o, nil)
 	}
+	holdsEndedAttempts := len(held) > len(kept)
+	if holdsEndedAttempts {
+		s.resumeComing(n, held)
+	}
 	if c.Rebooted {
 		s.noteReboot(id)
 	}

@@ -31,6 +31,8 @@ type Command struct {
 	Line     bool     // the words after "--" are a command line to run
 	Takes    Takes    // the common flags that the command accepts
 	Flags    []Flag
+	// LineAfter, if set, is the number of operands before the command line. If "--" is missing, no word of that line is read as a flag.
+	LineAfter int
 	// Instead has advice for flags that the command lacks, such as those of other tools.
 	Instead map[string]string
 	// Params, if set, returns the parameters that the first operand takes, and the help on them. path is the full name of the command.

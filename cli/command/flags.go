@@ -183,6 +183,9 @@ func (cmd *Command) Sort(words []string) (sorted []string, help bool, err error)
 		case word == "--" && !cmd.Line:
 			operands, words = append(operands, words...), nil
 			continue
+		case mayLackDashes && cmd.LineAfter > 0 && len(operands) > cmd.LineAfter: // as in "exec JOB df -h", which asks for no help
+			operands = append(operands, word)
+			continue
 		case word == "--", cmd.Run == nil && !IsFlag(word): // do not check the flags of an unknown subcommand
 			operands, words = append(append(operands, word), words...), nil
 			continue

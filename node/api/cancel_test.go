@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"testing"
@@ -77,5 +78,35 @@ func TestACancelNamesTheOwnerAndTheJobsThatGoOn(t *testing.T) {
 	alone := c.submitAs("anna@nas", "/v1/jobs", "{name: other, run: echo}")
 	if after := c.jobAs("anna@laptop (c1f3)", "DELETE", "/v1/jobs/"+string(alone)).AfterCancel; after != nil {
 		t.Errorf("%+v", after)
+	}
+}
+
+func TestAJobNamesTheMachineThatIsAwayWithItsFiles(t *testing.T) {
+	c := newCluster(t)
+	c.registerAt(fsm.Level)
+	id := c.submit("{name: train, run: echo, results: [model]}")
+	fence := c.grant("n3", id, 0, 0)[0]
+	ended := task.Report{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndCancelled}, FilesFollow: true}
+	c.do(0, &fsm.CancelJob{Job: id}, &fsm.Report{Node: "n3", Ended: []task.Report{ended}}, &fsm.SetOnline{Node: "n3"})
+	if coming := c.details(id).ComingFiles; len(coming) != 1 || !coming[0].Away {
+		t.Errorf("%+v", coming)
+	}
+}
+
+func TestAFailedExecIsNotOfferedForARetry(t *testing.T) {
+	c := newCluster(t)
+	c.registerAt(fsm.Level)
+	target := c.grant("n3", c.submit("{name: solve, run: echo}"), 0, 0)[0]
+	spec, _ := json.Marshal(task.NewExec(target, []string{"false"}))
+	id := c.nextID()
+	c.do(0, &fsm.SubmitJob{Job: id, Spec: spec, Digest: spec})
+	c.fail("n3", id, 0, 0, 1)
+	if !c.details(id).IsExec {
+		t.Error("the job is not shown as an exec")
+	}
+	var why json.RawMessage
+	c.get("/v1/jobs/" + string(id) + "/why").ok(&why)
+	if text := string(why); !strings.Contains(text, "exit 1") || strings.Contains(text, "lanjobs retry") {
+		t.Error(text)
 	}
 }

@@ -184,13 +184,17 @@ func noteAfterCancel(c *command.Call, targets []*cancelTarget) {
 		}
 	}
 	for _, t := range targets {
+		sameStage := ofSameStage(targets, t)
+		if !t.isWholeJob() && t != sameStage[len(sameStage)-1] { // only the last answer knows how the stage stands
+			continue
+		}
 		j := t.job
 		isColleagues := t.after.ColleaguesJob || rootsPerson(c).IsColleagueOf(task.PersonOf(j.Owner()))
 		if isColleagues && !t.clashes { // the warning of a clash has named the owner
 			c.Report.Note("lanjobs: %s %s is a job of %s.", j.Name, j.ID, screen.OneLine(j.Owner()))
 		}
 		if !t.isWholeJob() {
-			noteAfterTasks(c, t)
+			noteAfterTasks(c, sameStage, slices.Contains(cancelled, j.ID))
 			continue
 		}
 		if t.after.KeepsFiles {

@@ -93,45 +93,80 @@ func countNumbers(ranges []task.Range) (n int64) {
 	return n
 }
 
-// noteAfterTasks says what else the cancel of some tasks means: for their items, their stage and their files.
-func noteAfterTasks(c *command.Call, t *cancelTarget) {
-	v := t.tasks
-	hit := slices.Concat(v.Stopping, v.Cancelled)
+// ofSameStage returns the targets that name tasks of the same stage as one of them. It returns nil for a whole job.
+func ofSameStage(targets []*cancelTarget, one *cancelTarget) (same []*cancelTarget) {
+	for _, t := range targets {
+		areTasks := !t.isWholeJob() && !one.isWholeJob()
+		if areTasks && t.job.ID == one.job.ID && t.tasks.Stage == one.tasks.Stage {
+			same = append(same, t)
+		}
+	}
+	return same
+}
+
+// noteAfterTasks says what else the cancel of some tasks of one stage means: for their items, their stage and their files.
+func noteAfterTasks(c *command.Call, sameStage []*cancelTarget, isJobCancelled bool) {
+	var hit []task.Range
+	var isStopping, keepsFiles bool
+	for _, t := range sameStage {
+		own := slices.Concat(t.tasks.Stopping, t.tasks.Cancelled)
+		if t.tasks.Items > countNumbers(own) {
+			c.Report.Note("lanjobs: %s fail with that, because a batch fails whole unless its task takes one item at a time.", wording.Count(int(t.tasks.Items), "item"))
+		}
+		hit = append(hit, own...)
+		isStopping = isStopping || len(t.tasks.Stopping) > 0
+		keepsFiles = keepsFiles || t.tasks.KeepsFiles
+	}
 	if len(hit) == 0 {
 		return
 	}
-	slices.SortFunc(hit, func(a, b task.Range) int { return a.First - b.First })
-	if v.Items > countNumbers(hit) {
-		c.Report.Note("lanjobs: %s fail with that, because a batch fails whole unless its task takes one item at a time.", wording.Count(int(v.Items), "item"))
-	}
-	isCleanup := slices.ContainsFunc(t.job.Stages, func(st apitype.StageView) bool { return st.Name == v.Stage && st.Cleanup })
+	last := sameStage[len(sameStage)-1]
+	j, v := last.job, last.tasks
+	ref := tasksRef(v, unite(hit))
+	isCleanup := slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Name == v.Stage && st.Cleanup })
 	if isCleanup {
 		c.Report.Note("lanjobs: %s is a cleanup stage, so what it was to restore may stay undone.", v.Stage)
 	}
-	if v.MostSuccesses < v.NeededSuccesses {
-		c.Report.Note("lanjobs: stage %s can no longer succeed: it needs %d successful, and can have at most %d. %s",
-			v.Stage, v.NeededSuccesses, v.MostSuccesses, waysOn(t.job, v, hit))
+	if v.MostSuccesses < v.NeededSuccesses && !isJobCancelled {
+		c.Report.Note("lanjobs: stage %s can no longer succeed: it needs %d successful, and can have at most %d. %s%s",
+			v.Stage, v.NeededSuccesses, v.MostSuccesses, wayToRepeat(ref, isStopping), wayWithout(j, v))
 	}
-	if v.KeepsFiles {
-		noteKeptFiles(c, paste.Command("lanjobs get %s --failed", tasksRef(v, hit)))
+	if keepsFiles {
+		noteKeptFiles(c, paste.Command("lanjobs get %s --failed", ref))
 	}
 }
 
-// waysOn returns the commands after which a stage can succeed again.
-func waysOn(j *apitype.JobView, v *apitype.CancelledShards, hit []task.Range) string {
-	again := "To try again: "
-	if len(v.Stopping) > 0 {
-		again = "To try again after the stop: "
+// unite returns the same numbers as sorted ranges that neither overlap nor touch.
+func unite(ranges []task.Range) (united []task.Range) {
+	byFirst := func(a, b task.Range) int { return a.First - b.First }
+	for _, r := range slices.SortedFunc(slices.Values(ranges), byFirst) {
+		last := len(united) - 1
+		if last >= 0 && r.First <= united[last].Last+1 {
+			united[last].Last = max(united[last].Last, r.Last)
+		} else {
+			united = append(united, r)
+		}
 	}
-	again += paste.Command("lanjobs retry %s", tasksRef(v, hit))
-	if v.MostSuccesses == 0 {
-		return again
+	return united
+}
+
+func wayToRepeat(ref string, isStopping bool) string {
+	if isStopping {
+		return "To try again after the stop: " + paste.Command("lanjobs retry %s", ref)
+	}
+	return "To try again: " + paste.Command("lanjobs retry %s", ref)
+}
+
+// wayWithout returns the further hint that lets a stage succeed without its cancelled tasks, or "" if there is none. A video needs all its parts.
+func wayWithout(j *apitype.JobView, v *apitype.CancelledShards) string {
+	if v.MostSuccesses == 0 || j.Video != nil {
+		return ""
 	}
 	setting := fmt.Sprintf("success.at_least=%d", v.MostSuccesses)
 	if len(j.Stages) > 1 {
 		setting = "stages." + v.Stage + "." + setting
 	}
-	return again + " · to go on without: " + paste.Command("lanjobs retry %s --update --set %s", j.ID, setting)
+	return " · to go on without: " + paste.Command("lanjobs retry %s --update --set %s", j.ID, setting)
 }
 
 // stopPoll is how often a command asks whether cancelled tasks have ended, or their files have arrived.

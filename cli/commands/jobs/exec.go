@@ -28,7 +28,7 @@ const (
 
 func execCommand() *command.Command {
 	return &command.Command{
-		Name: "exec", Operands: "JOB[/STAGE/N] -- COMMAND…", Min: 1, Max: -1, Line: true,
+		Name: "exec", Operands: "JOB[/STAGE/N] -- COMMAND…", Min: 1, Max: -1, Line: true, LineAfter: 1,
 		Short: "run a command in the folder of a running task",
 		Long: `  lanjobs exec solve/main/3 -- ls -l
   lanjobs exec solve -- tail -f solver.log

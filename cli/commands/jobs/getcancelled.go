@@ -17,6 +17,7 @@ import (
 // This file has the part of get --failed that is about cancelled tasks. Their machines store their files only after they have ended.
 
 // awaitComingFiles waits while a machine is online and stores the files of a selected task, but at most for task.MaxKeepTime.
+// It then names the machines whose files are still missing.
 func awaitComingFiles(ctx context.Context, c *command.Call, job task.JobID, ref task.Ref) error {
 	until := c.Clock.Awake() + task.MaxKeepTime.Duration()
 	for hasSaid := false; ; hasSaid = true {
@@ -24,8 +25,9 @@ func awaitComingFiles(ctx context.Context, c *command.Call, job task.JobID, ref 
 		if err != nil {
 			return err
 		}
-		machines := storingMachines(j, ref)
+		machines, away := storingMachines(j, ref)
 		if len(machines) == 0 || c.Clock.Awake() >= until {
+			noteAway(c, away)
 			return nil
 		}
 		if !hasSaid {
@@ -38,16 +40,28 @@ func awaitComingFiles(ctx context.Context, c *command.Call, job task.JobID, ref 
 }
 
 // storingMachines returns the names of the machines that have yet to store files of the selected tasks.
-func storingMachines(j *apitype.JobView, ref task.Ref) (machines []string) {
+func storingMachines(j *apitype.JobView, ref task.Ref) (online, away []string) {
 	for _, coming := range j.ComingFiles {
 		hasShard := func(r task.Range) bool { return r.First <= coming.Shard && coming.Shard <= r.Last }
 		isInStage := ref.Stage == "" || ref.Stage == coming.Stage
 		isSelected := isInStage && (len(ref.Shards) == 0 || slices.ContainsFunc(ref.Shards, hasShard))
-		if isSelected && !slices.Contains(machines, coming.NodeName) {
-			machines = append(machines, coming.NodeName)
+		machines := &online
+		if coming.Away {
+			machines = &away
+		}
+		if isSelected && !slices.Contains(*machines, coming.NodeName) {
+			*machines = append(*machines, coming.NodeName)
 		}
 	}
-	return machines
+	return online, away
+}
+
+// noteAway says that files are only late. The user would take them for lost, and delete the job.
+func noteAway(c *command.Call, machines []string) {
+	if len(machines) > 0 {
+		c.Report.Note("lanjobs: %s went offline while storing the files of cancelled tasks. They may still arrive, so repeat this command later.",
+			wording.FirstFew(machines, 3, ", "))
+	}
 }
 
 // noteRenamed names the files of cancelled attempts that did not get their own names. The user would take the older file for the newest.

@@ -69,7 +69,7 @@ func ReportFailure(ctx context.Context, c *command.Call, j *apitype.JobView, how
 	c.Report.Note("%s%s%s.", text, screen.Optional(": %s", apitype.NameSignal(how)), screen.Optional(" (%s)", screen.OneLine(j.Reason)))
 	sayFailedItems(ctx, c, j)
 	switch {
-	case !nodeStays || j.State != task.JobFailed:
+	case !nodeStays || j.State != task.JobFailed || j.IsExec:
 	case j.Shards.Failed == 0:
 		c.Report.Note("%s%s", exit.Indent, report.Typing(report.ListFailures, paste.Command("lanjobs show %s --why", j.ID)))
 	case c.Report.HasCause(): // a retry would repeat the mistake of the line

@@ -22,6 +22,7 @@ func machineWithList(t *testing.T) (b *fakeMachine, hasEnded *bool) {
 	b.api.Handle(apitype.CancelShards, func(r *http.Request) (apitype.CancelledShards, error) {
 		named := apitest.BodyOf(apitype.CancelShards, r).Shards
 		v := apitype.CancelledShards{Job: j.view.ID, Name: "list", Stage: "main", Items: 1, MostSuccesses: 2, NeededSuccesses: 3, KeepsFiles: true}
+		v.MostSuccesses = min(2, 3-int64(named[0].Last)) // as if the tasks were cancelled in their order
 		if named[0].Last > 2 {
 			return v, task.NewProblem(task.ErrNotFound, "it does not exist", "")
 		}
@@ -134,4 +135,45 @@ func TestRootIsToldWhoseJobItCancels(t *testing.T) {
 			t.Errorf("sudo by %q: %q", sudoUser, b.err)
 		}
 	}
+}
+
+func TestCancelOfSeveralOperandsAdvisesOnce(t *testing.T) {
+	b, _ := machineWithList(t)
+	b.expect(exit.Done, "cancel", "--yes", "list/1", "list/main/2")
+	b.wants("stderr", b.err.String(), "lanjobs retry j000001/main/1-2 ")
+	b.wants("stderr", b.err.String(), "success.at_least=1")
+	if strings.Contains(b.err.String(), "at_least=2") {
+		t.Errorf("that is too high by now: %s", b.err)
+	}
+	b.expect(exit.Done, "cancel", "--yes", "list/1", "list")
+	if strings.Contains(b.err.String(), "at_least") {
+		t.Errorf("the whole job is cancelled: %s", b.err)
+	}
+}
+
+func TestCancelDoesNotAdviseAVideoWithoutAPart(t *testing.T) {
+	b, _ := machineWithList(t)
+	b.api.jobs[0].view.Video = &apitype.VideoView{}
+	b.expect(exit.Done, "cancel", "list/1")
+	b.wants("stderr", b.err.String(), "lanjobs retry j000001/main/1")
+	if strings.Contains(b.err.String(), "at_least") {
+		t.Error(b.err)
+	}
+}
+
+func TestGetNamesAMachineThatIsAwayWithTheFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newFakeMachine(t)
+		j := b.api.add(task.Spec{Name: "train"})
+		j.view.State = task.JobCancelled
+		j.view.HasResults = true
+		j.view.ComingFiles = []apitype.ComingFiles{{Stage: "main", NodeName: "nas", Away: true}}
+		b.api.ReplyJSON(apitype.ListResults, `{"items": []}`)
+		began := time.Now()
+		b.expect(exit.NotFound, "get", "train", "--failed")
+		b.wants("stderr", b.err.String(), "nas went offline")
+		if waited := time.Since(began); waited > time.Second {
+			t.Errorf("it has waited %s", waited)
+		}
+	})
 }

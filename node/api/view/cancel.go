@@ -93,13 +93,14 @@ func (v *View) keepsFiles(j *fsm.Job) bool {
 	return false
 }
 
-// comingFiles lists the cancelled tasks of a job whose files are worth waiting for.
+// comingFiles lists the cancelled tasks of a job whose files have yet to be stored.
 func (v *View) comingFiles(j *fsm.Job) (out []apitype.ComingFiles) {
 	for i := range j.Stages {
 		spec := &j.Spec.Stages[i]
 		for k := 0; spec.KeepsFiles() && k < j.Stages[i].Len(); k++ {
-			if n := v.StoringNode(j, i, k, v.Clock); n != nil {
-				out = append(out, apitype.ComingFiles{Stage: spec.Name, Shard: k, NodeName: n.Name()})
+			n := cmp.Or(v.StoringNode(j, i, k, v.Clock), v.AwayWithFiles(j.Shard(i, k)))
+			if n != nil {
+				out = append(out, apitype.ComingFiles{Stage: spec.Name, Shard: k, NodeName: n.Name(), Away: !n.Online})
 			}
 		}
 	}

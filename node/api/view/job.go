@@ -30,6 +30,7 @@ func (v *View) JobView(j *fsm.Job) apitype.JobView {
 	if j.AwaitsTurn() {
 		out.WaitsFor = v.CurrentRun(j.Schedule)
 	}
+	out.IsExec = j.Spec.IsExec()
 	v.addWarnings(&out, j)
 	out.OpenAlert = v.openAlert(j)
 	if v.Commands {

@@ -172,6 +172,9 @@ func (s *Stage) Shard(k int) (why, fix string) {
 		return unusualSuccess(sh), ""
 	case sh.State == task.ShardFailed:
 		how := s.Last(sh)
+		if s.job.Spec.IsExec() { // it cannot be retried
+			return apitype.Dead(how), ""
+		}
 		if how != "" {
 			how += s.attemptsUsed(sh) + s.noSecondStart(k)
 		}

@@ -50,4 +50,5 @@ type ComingFiles struct {
 	Stage    string `json:"stage"`
 	Shard    int    `json:"shard"`
 	NodeName string `json:"node_name"`
+	Away     bool   `json:"away,omitempty"` // the machine is offline, so waiting is of no use
 }

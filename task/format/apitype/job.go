@@ -55,8 +55,10 @@ type JobView struct {
 	CancelledBy string `json:"cancelled_by,omitempty"`
 	// AfterCancel is set only in the reply to a cancel, and only if it has something to say.
 	AfterCancel *AfterCancel `json:"after_cancel,omitempty"`
-	// ComingFiles is set only when a single job is requested. It leaves out the machines that do not answer.
+	// ComingFiles is set only when a single job is requested.
 	ComingFiles []ComingFiles `json:"coming_files,omitempty"`
+	// IsExec is true for a job of lanjobs exec. It cannot be retried.
+	IsExec bool `json:"exec,omitempty"`
 	// CallersJob is the caller's newest job of this name. It is set only if the job was requested by its name, and is another person's.
 	CallersJob task.JobID `json:"callers_job,omitempty"`
 
