@@ -7,11 +7,15 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// CancelUnasked cancels a job that no person has asked to cancel, so that its tasks keep no files.
+// CancelUnasked cancels a job that no person has asked to cancel, so that its tasks keep no files. reason may be empty.
 func (c *Client) CancelUnasked(ctx context.Context, job task.JobID, reason string) error {
-	_, err := c.Write(ctx, apitype.CancelJob.At(job).Set("reason", reason).Set("automatic", "1"))
+	cancel := apitype.CancelJob.At(job)
+	if reason != "" { // a node refuses an empty parameter
+		cancel = cancel.Set("reason", reason)
+	}
+	_, err := c.Write(ctx, cancel.Set("automatic", "1"))
 	if apitype.AddedAutomatic.Unknown(err) {
-		_, err = c.Write(ctx, apitype.CancelJob.At(job).Set("reason", reason))
+		_, err = c.Write(ctx, cancel)
 	}
 	return err
 }
