@@ -31,7 +31,16 @@ func (r *chaosRun) cancelAndRetry(job task.JobID, dice *rand.Rand) {
 
 // awaitEnd waits until a job has a final state, and says so among the lines of the tasks. It reports whether the run goes on.
 func (r *chaosRun) awaitEnd(job task.JobID, want task.JobState) bool {
-	ended := r.await(func() string {
+	ended := r.awaitState(job, want)
+	if ended {
+		r.sayOf(chaostest.Ended, "all", string(job))
+	}
+	return ended
+}
+
+// awaitState waits until a job has a state, and reports whether the run goes on.
+func (r *chaosRun) awaitState(job task.JobID, want task.JobState) bool {
+	return r.await(func() string {
 		var j apitype.JobView
 		r.request("GET", fmt.Sprintf("jobs/%s?consistency=leader", job), nil, &j)
 		if j.State != want {
@@ -39,8 +48,4 @@ func (r *chaosRun) awaitEnd(job task.JobID, want task.JobState) bool {
 		}
 		return ""
 	})
-	if ended {
-		r.sayOf(chaostest.Ended, "all", string(job))
-	}
-	return ended
 }

@@ -126,7 +126,7 @@ func (r *chaosRun) storm(seed uint64) {
 	keepSubmitting(chaostest.Steps, 3*time.Second)
 	keepSubmitting(chaostest.Files, 4*time.Second)
 	keepSubmitting(chaostest.Batches, 6*time.Second)
-	r.playFaults(r.plan.Mixed, always)
+	r.playMixed()
 
 	r.await(r.leftOfRelease)
 	r.joinFirewalled()
@@ -134,6 +134,7 @@ func (r *chaosRun) storm(seed uint64) {
 	keepSubmitting(chaostest.Closing, 5*time.Second)
 	keepSubmitting(chaostest.Appending, 14*time.Second)
 	keepSubmitting(chaostest.Moving, 7*time.Second)
+	keepSubmitting(chaostest.Tended, 8*time.Second)
 	keepSubmitting(chaostest.Backup, 9*time.Second)
 	keepSubmitting(chaostest.Cards, 10*time.Second)
 	keepSubmitting(chaostest.Hungry, 15*time.Second)

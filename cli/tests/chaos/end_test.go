@@ -62,14 +62,19 @@ func (r *chaosRun) retryBlamed() string {
 	for _, j := range failed.Items {
 		var shards apitype.List[apitype.ShardView]
 		r.request("GET", fmt.Sprintf("jobs/%s/shards?state=failed&attempts=1", j.ID), nil, &shards)
-		if len(shards.Items) > 0 && !slices.ContainsFunc(shards.Items, func(s apitype.ShardView) bool {
-			return len(slices.DeleteFunc(s.History, func(a apitype.AttemptView) bool { return !task.End(a.State).Crashed() })) < 3
-		}) {
+		hasOtherReason := slices.ContainsFunc(shards.Items, func(s apitype.ShardView) bool { return !isBlamedForCrashes(s) })
+		if len(shards.Items) > 0 && !hasOtherReason {
 			r.request("POST", fmt.Sprintf("jobs/%s/retry", j.ID), apitype.RetryBody{}, nil)
 			return fmt.Sprintf("job %s is retried", j.ID)
 		}
 	}
 	return ""
+}
+
+// isBlamedForCrashes reports whether so many crashes have hit a shard that lanjobs takes it for their cause.
+func isBlamedForCrashes(s apitype.ShardView) bool {
+	crashes := slices.DeleteFunc(slices.Clone(s.History), func(a apitype.AttemptView) bool { return !task.End(a.State).Crashed() })
+	return len(crashes) >= 3
 }
 
 // fetchJobs records all jobs, and their results and outputs.

@@ -137,6 +137,14 @@ func newChaosJob(work chaostest.Work, dice *rand.Rand) chaosJob {
 		j.keys = fmt.Sprintf("stop_grace: 1s\nstages:\n- {name: %[1]s, PROGRAM}\n- {name: %[2]s, needs: [%[1]s], PROGRAM}\n- {name: %[3]s, needs: [%[2]s], PROGRAM}\n"+
 			"- {name: %[4]s, needs: [%[3]s], when: always, undoes: %[1]s, PROGRAM}",
 			chaostest.PreparingStage, chaostest.CopyingStage, chaostest.VerifyingStage, chaostest.CleanupStage)
+	case chaostest.Tended:
+		j.keys = fmt.Sprintf("shards: %d\ntimeout: %s\nstop_grace: %s\nresults: ['out/*']\nPROGRAM", chaostest.TendedShards, chaostest.FirstTimeout, chaostest.TendedGrace)
+		for shard := range chaostest.TendedShards {
+			name := fmt.Sprint("out/", shard)
+			if shard != chaostest.HopelessShard {
+				j.want[name] = chaostest.SumOf([]byte(name))
+			}
+		}
 	case chaostest.Scheduled:
 		j.keys = fmt.Sprintf("schedule: {every: %s, overlap: allow, missed: all}\nPROGRAM", chaostest.Period)
 	case chaostest.Follower:
@@ -195,6 +203,10 @@ func (r *chaosRun) keepSubmitting(storm context.Context, work chaostest.Work, pe
 			open <- struct{}{}
 			requests.Go(func() {
 				defer func() { <-open }()
+				if work == chaostest.Tended {
+					r.tend(own)
+					return
+				}
 				job := r.submit(work, own)
 				if work == chaostest.Backup && job != "" {
 					r.cancelAndRetry(job, own)

@@ -10,7 +10,7 @@ const (
 	CleanupStage   = "start"
 )
 
-// GateOf returns the file for which CopyingStage waits. So a job cannot reach its cleanup before it is cancelled.
+// GateOf returns the file for which CopyingStage and the hanging tasks of Tended wait. So they cannot end before they are cancelled.
 func GateOf(ledger string, job task.JobID) string { return ledger + "." + string(job) }
 
 // backupProgress has the highest fences of a job of Backup. Unlike the order of lines, fences also hold for a machine that was frozen.

@@ -31,6 +31,14 @@ const (
 	FilesOut         Count = "results that another machine got from the firewalled one"
 	FollowingRuns    Count = "runs after another job"
 	Cleanups         Count = "cleanups after a cancel or a retry"
+	Cancels          Count = "single tasks cancelled"
+	KeptFiles        Count = "files fetched from cancelled tasks"
+	Retries          Count = "cancelled tasks retried"
+	Reruns           Count = "successful tasks run again"
+	Lengthened       Count = "running tasks that outlasted their first timeout"
+	PassedOver       Count = "cancelled tasks passed over"
+	Execs            Count = "execs beside a task"
+	LiveFacts        Count = "live facts with a process id"
 )
 
 // What was found at the end.
@@ -50,6 +58,7 @@ const (
 	Expiries      Count = "leases expired"
 	Elections     Count = "leaders elected"
 	Events        Count = "audit events compared between machines"
+	Refusals      Count = "commands refused beside the last release"
 	Ledgers       Count = "ledgers compared"
 )
 
@@ -77,6 +86,9 @@ var floors = []floor{
 	{ShortAttempts, 200, waiting}, {ListAttempts, 20, waiting}, {PrintingAttempts, 30, waiting}, {CardAttempts, 5, waiting},
 	{ScheduledRuns, 10, waiting}, {FollowingRuns, 1, waiting}, {Cleanups, 2, waiting}, {CutResults, 3, waiting},
 	{UnevenAttempts, 30, waiting}, {Overgrown, 1, waiting}, {BrokenAttempts, 1, waiting}, {FilesIn, 1, waiting}, {FilesOut, 1, waiting},
+	{Cancels, 2, waiting}, {KeptFiles, 1, waiting}, {Retries, 1, waiting}, {Reruns, 1, waiting}, {Lengthened, 1, waiting}, {PassedOver, 1, waiting},
+	{Execs, 1, waiting}, {LiveFacts, 1, waiting},
+	{Refusals, 0, planning},                           // the run waits for each, but there are none once the last release has these features
 	{Jobs, 10, planning},                              // one of each kind, two bursts, and the list of the slow link
 	{Results, 30, planning}, {Events, 1000, planning}, // the bursts alone have more
 	{Elections, 3, planning}, // at the start, after the leader has left the last release, and after the blackout
@@ -90,7 +102,8 @@ var floors = []floor{
 
 // counted says which lines are counted, apart from Starts.
 var counted = map[Verb]Count{Saved: Checkpoints, Added: Words, Finished: Items, RunsAt: ScheduledRuns, RunsAfter: FollowingRuns,
-	CaughtUp: SlowLists, Grows: Overgrown, Fails: BrokenAttempts, CleansUp: Cleanups, Cuts: CutResults}
+	CaughtUp: SlowLists, Grows: Overgrown, Fails: BrokenAttempts, CleansUp: Cleanups, Cuts: CutResults,
+	Keeps: KeptFiles, Visits: Execs, Measures: LiveFacts}
 
 // shortWork says how the attempts are counted that are many and short.
 var shortWork = map[Work]Count{Burst: ShortAttempts, List: ListAttempts, Printing: PrintingAttempts, Hungry: UnevenAttempts, Picky: UnevenAttempts}
@@ -98,6 +111,7 @@ var shortWork = map[Work]Count{Burst: ShortAttempts, List: ListAttempts, Printin
 // countLines counts the faults, and the work that was done among them.
 func countLines(lines []Line) *Verdict {
 	v := NewVerdict()
+	v.countActions(lines)
 	firewalled := map[task.Fence]bool{}
 	for _, l := range lines {
 		switch l.Verb {

@@ -17,21 +17,23 @@ type Work string
 
 // The values of Work.
 const (
-	Steps     Work = "steps"     // shards that save checkpoints, and add words to a list that they share
-	Moving    Work = "moving"    // like Steps, with on_slow: move; in each job another machine is far slower
-	Appending Work = "appending" // shards that append to RowsFile between their checkpoints, which include that file
-	Files     Work = "files"     // two stages whose inputs and results travel
-	Batches   Work = "batches"   // shards that ask for one item after the other
-	Closing   Work = "closing"   // shards and batches that close a half-written result at SIGTERM, and exit with 0
-	Burst     Work = "burst"     // hundreds of shards that end at once, so that machines get them ahead of time
-	List      Work = "list"      // shards with the lines of a list that is committed in parts
-	Printing  Work = "printing"  // lists and batches whose output somebody waits for, with run -k
-	Cards     Work = "cards"     // shards that need half of a GPU
-	Hungry    Work = "hungry"    // shards that need more memory than SmallMachine has
-	Picky     Work = "picky"     // shards that fail at once on BrokenMachine
-	Backup    Work = "backup"    // a preparation, its work and a cleanup; the job is cancelled once, and then retried
-	Scheduled Work = "scheduled" // a schedule with a run every Period
-	Follower  Work = "follower"  // a schedule with a run after each job of Cards
+	Steps     Work = "steps"       // shards that save checkpoints, and add words to a list that they share
+	Moving    Work = "moving"      // like Steps, with on_slow: move; in each job another machine is far slower
+	Appending Work = "appending"   // shards that append to RowsFile between their checkpoints, which include that file
+	Files     Work = "files"       // two stages whose inputs and results travel
+	Batches   Work = "batches"     // shards that ask for one item after the other
+	Closing   Work = "closing"     // shards and batches that close a half-written result at SIGTERM, and exit with 0
+	Burst     Work = "burst"       // hundreds of shards that end at once, so that machines get them ahead of time
+	List      Work = "list"        // shards with the lines of a list that is committed in parts
+	Printing  Work = "printing"    // lists and batches whose output somebody waits for, with run -k
+	Cards     Work = "cards"       // shards that need half of a GPU
+	Hungry    Work = "hungry"      // shards that need more memory than SmallMachine has
+	Picky     Work = "picky"       // shards that fail at once on BrokenMachine
+	Backup    Work = "backup"      // a preparation, its work and a cleanup; the job is cancelled once, and then retried
+	Tended    Work = "tended"      // shards that hang; their owner does each Action to them
+	Exec      Work = task.ExecName // a command beside a task of Tended
+	Scheduled Work = "scheduled"   // a schedule with a run every Period
+	Follower  Work = "follower"    // a schedule with a run after each job of Cards
 )
 
 const (
@@ -71,6 +73,9 @@ const (
 	Fails     Verb = "fails"     // it exits with code 1, because its machine is broken
 	Prepares  Verb = "prepares"  // it has done the work of PreparingStage
 	CleansUp  Verb = "cleans-up" // it has done the work of CleanupStage
+	Hangs     Verb = "hangs"     // it has written FenceFile and half of its result; N is its process id
+	Outlasts  Verb = "outlasts"  // it has hung for OutlastsAfter
+	Visits    Verb = "visits"    // it is an exec for fence N, and FenceFile has the text Name
 	RunsAt    Verb = "runs-at"   // it is the run for the Unix time N
 	RunsAfter Verb = "runs-after"
 )
@@ -83,6 +88,10 @@ const (
 	CaughtUp Verb = "caught-up" // Machine has got a long list while its link was slow
 	Votes    Verb = "votes"     // a status lists Machine, which is firewalled, as a voter
 	Ended    Verb = "ended"     // the job Name, of Backup, has ended
+	Asks     Verb = "asks"      // for the Action Name on a shard; for Rerun, N is the fence that has succeeded
+	Gets     Verb = "gets"      // the confirmation of what Asks has named
+	Measures Verb = "measures"  // the live facts of fence N name the process Name
+	Keeps    Verb = "keeps"     // it has fetched the half result of the cancelled fence N
 	Calm     Verb = "calm"      // the last fault is over
 )
 
@@ -146,11 +155,12 @@ type Replica struct {
 
 // History is the record of a run.
 type History struct {
-	Began     time.Time // before the first job was submitted
-	Lines     []Line    // in the order in which they were written
-	Submits   []Submit
-	Printouts []Printout
-	Crashes   []string // panics, and nodes that ended by themselves
+	Began      time.Time // before the first job was submitted
+	Lines      []Line    // in the order in which they were written
+	Submits    []Submit
+	Printouts  []Printout
+	EarlyTries []EarlyTry
+	Crashes    []string // panics, and nodes that ended by themselves
 	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
 	Stuck []string
 

@@ -63,8 +63,9 @@ func difference(got, want string) string {
 }
 
 // checkSucceededStay checks that no shard is granted again after it has succeeded. Only the retry of a Backup repeats
-// finished shards.
-func (v *Verdict) checkSucceededStay(events []task.Event) {
+// finished shards, and a Rerun repeats its own shard once.
+func (v *Verdict) checkSucceededStay(lines []Line, events []task.Event) {
+	mayRerun := asked(lines, Rerun)
 	succeeded := map[shardID]uint64{}
 	for _, e := range events {
 		if e.Kind == task.EventJobRetry && Work(e.JobName) == Backup {
@@ -74,6 +75,9 @@ func (v *Verdict) checkSucceededStay(events []task.Event) {
 			switch {
 			case e.To == task.ShardSucceeded.String() && (e.Kind == task.EventLeaseRelease || e.Kind == task.EventShardState):
 				succeeded[shard] = e.Index
+			case e.Kind == task.EventLeaseGrant && succeeded[shard] != 0 && mayRerun[shard]:
+				delete(mayRerun, shard)
+				delete(succeeded, shard)
 			case e.Kind == task.EventLeaseGrant && succeeded[shard] != 0:
 				v.violate(NothingTwice, "%s has succeeded in entry %d, and entry %d grants it again", shard, succeeded[shard], e.Index)
 			}

@@ -66,7 +66,7 @@ const OpenMachines = 4
 // Plan is what a seed chooses. The steps of each phase are played in order, two at a time.
 type Plan struct {
 	Replaced  int    // the number of the machine that Replace hits
-	Mixed     []Step // while the machines change from the last release to today's program
+	Mixed     []Step // while the machines change from the last release to today's program; the last step is a Restart
 	Main      []Step
 	Upgrading []Step // beside lanjobs upgrade
 	Spare     []Step // played only until the tasks have done enough, which takes longer on a busy machine

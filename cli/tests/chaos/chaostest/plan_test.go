@@ -30,6 +30,9 @@ func TestASeedChoosesTheOrderOfAllFaults(t *testing.T) {
 		if restarts := slices.DeleteFunc(planned, func(f Fault) bool { return f != Restart }); len(restarts) != OpenMachines {
 			t.Errorf("seed %d restarts %d of %d machines", seed, len(restarts), OpenMachines)
 		}
+		if p.Mixed[len(p.Mixed)-1].Fault != Restart {
+			t.Errorf("in seed %d, no machine runs the last release before the last step of %s", seed, faultsOf(p.Mixed))
+		}
 		if slices.ContainsFunc(p.Upgrading, func(s Step) bool { return slices.Contains(notDuringUpgrade, s.Fault) }) {
 			t.Errorf("seed %d plays %s beside the upgrade", seed, faultsOf(p.Upgrading))
 		}

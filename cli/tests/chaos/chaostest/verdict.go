@@ -10,27 +10,31 @@ type Check string
 
 // The values of Check.
 const (
-	OneHolder     Check = "one holder per shard"
-	NoOldFence    Check = "no result under an old fence"
-	NothingLost   Check = "nothing confirmed is lost"
-	NothingTwice  Check = "nothing happens twice"
-	NeedsFirst    Check = "no stage runs beside one that it needs"
-	CleanupRuns   Check = "once work has begun, its cleanup runs"
-	WorkPrepared  Check = "no stage runs while its preparation is undone"
-	MovesOnce     Check = "a task moves once, and only if it may"
-	FreeMoves     Check = "a move uses no attempt"
-	FreeFailures  Check = "a machine's failure uses no attempt"
-	BoundedShare  Check = "a broken machine gets a bounded share"
-	NoBlockedVote Check = "a firewalled machine never votes"
-	RightTime     Check = "no wrong clock starts a run"
-	RightFiles    Check = "result files are right"
-	RightOutput   Check = "output is whole, or the command says so"
-	CardsFit      Check = "no GPU is overbooked"
-	EqualReplicas Check = "replicas are equal"
-	NothingLeft   Check = "nothing is left behind"
-	NoCrash       Check = "no node crashes"
-	NotStuck      Check = "the cluster goes on"
-	Enough        Check = "the run did enough"
+	OneHolder      Check = "one holder per shard"
+	NoOldFence     Check = "no result under an old fence"
+	NothingLost    Check = "nothing confirmed is lost"
+	NothingTwice   Check = "nothing happens twice"
+	NeedsFirst     Check = "no stage runs beside one that it needs"
+	CleanupRuns    Check = "once work has begun, its cleanup runs"
+	WorkPrepared   Check = "no stage runs while its preparation is undone"
+	StaysCancelled Check = "a cancelled task stays stopped"
+	OthersGoOn     Check = "an action hits only the tasks that it names"
+	RightTarget    Check = "an exec and live facts reach their task"
+	OldRefuse      Check = "a cluster with an old member refuses new actions"
+	MovesOnce      Check = "a task moves once, and only if it may"
+	FreeMoves      Check = "a move uses no attempt"
+	FreeFailures   Check = "a machine's failure uses no attempt"
+	BoundedShare   Check = "a broken machine gets a bounded share"
+	NoBlockedVote  Check = "a firewalled machine never votes"
+	RightTime      Check = "no wrong clock starts a run"
+	RightFiles     Check = "result files are right"
+	RightOutput    Check = "output is whole, or the command says so"
+	CardsFit       Check = "no GPU is overbooked"
+	EqualReplicas  Check = "replicas are equal"
+	NothingLeft    Check = "nothing is left behind"
+	NoCrash        Check = "no node crashes"
+	NotStuck       Check = "the cluster goes on"
+	Enough         Check = "the run did enough"
 )
 
 // Violation is one way in which a check has failed.
@@ -64,6 +68,8 @@ func Judge(h *History) *Verdict {
 	v.checkBackups(h.Lines)
 	v.checkMachineLines(h.Lines)
 	v.checkPrintouts(h.Printouts)
+	v.checkLooks(h.Lines)
+	v.checkEarlyTries(h.EarlyTries)
 	if len(h.Stuck) > 0 {
 		return v
 	}
@@ -76,7 +82,10 @@ func Judge(h *History) *Verdict {
 	v.checkMoves(h.Lines, events)
 	v.checkFreeAttempts(h)
 	v.checkBadMachines(events)
-	v.checkSucceededStay(events)
+	v.checkSucceededStay(h.Lines, events)
+	v.checkCancelledStay(h.Lines, events)
+	v.checkOthersGoOn(h.Lines, events)
+	v.checkReruns(h.Lines)
 	for _, text := range h.Left {
 		v.violate(NothingLeft, "%s", text)
 	}

@@ -120,6 +120,7 @@ func goodHistory() *History {
 		audit = append(audit, task.Event{Index: uint64(len(audit) + 1), Kind: task.EventLeaderElected})
 	}
 	event(task.EventLeaseRelease)
+	audit = h.addTended(audit)
 	for _, f := range Faults {
 		h.Lines = append(h.Lines, Line{Verb: Applied, Name: string(f)})
 	}
@@ -298,10 +299,16 @@ func TestEachCheckFindsItsFault(t *testing.T) {
 	} {
 		h := goodHistory()
 		c.doctor(h)
-		found := Judge(h).Violations
-		if c.want != "" && len(found) == 0 || slices.ContainsFunc(found, func(v Violation) bool { return v.Check != c.want }) {
-			t.Errorf("%s: want %q, got %q", c.story, c.want, found)
-		}
+		wantOnly(t, c.story, c.want, h)
+	}
+}
+
+// wantOnly checks that a history fails one check and no other, or none if want is "".
+func wantOnly(t *testing.T, story string, want Check, h *History) {
+	t.Helper()
+	found := Judge(h).Violations
+	if want != "" && len(found) == 0 || slices.ContainsFunc(found, func(v Violation) bool { return v.Check != want }) {
+		t.Errorf("%s: want %q, got %q", story, want, found)
 	}
 }
 
@@ -309,7 +316,7 @@ func TestFaultsGoOnUntilEachKindOfWorkWasDone(t *testing.T) {
 	if !WorkedEnough(goodHistory().Lines) {
 		t.Error("the good history has too little work")
 	}
-	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter, Grows, Fails, Cuts} {
+	for _, verb := range []Verb{Starts, Saved, Added, Finished, Reads, RunsAt, RunsAfter, Grows, Fails, Cuts, Gets, Keeps, Outlasts, Visits, Measures} {
 		h := goodHistory()
 		if h.drop(verb); WorkedEnough(h.Lines) {
 			t.Errorf("no line says %s, and that is enough", verb)

@@ -1,6 +1,7 @@
 package chaostest
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -83,8 +84,12 @@ func (v *Verdict) checkItems(lines []Line) {
 	}
 }
 
-// checkSubmits checks that each request has become one job, which has succeeded.
+// checkSubmits checks that each request has become one job, which has succeeded. One whose owner has passed over a task is partial.
 func (v *Verdict) checkSubmits(h *History) {
+	ends := map[task.JobID]task.JobState{}
+	for shard := range asked(h.Lines, PassOver) {
+		ends[shard.job] = task.JobPartial
+	}
 	for _, s := range h.Submits {
 		ids, states := slices.Clone(s.Answers), map[task.JobID]task.JobState{}
 		for _, j := range h.Jobs {
@@ -99,7 +104,7 @@ func (v *Verdict) checkSubmits(h *History) {
 			v.violate(NothingTwice, "request %s has become the jobs %s", s.Request, ids)
 		case len(states) == 0:
 			v.violate(NothingLost, "request %s was confirmed as job %s, which does not exist", s.Request, ids)
-		case states[ids[0]] != task.JobSucceeded:
+		case states[ids[0]] != cmp.Or(ends[ids[0]], task.JobSucceeded):
 			v.violate(NothingLost, "job %s is %s", ids[0], states[ids[0]])
 		default:
 			v.Counts[Jobs]++

@@ -110,6 +110,10 @@ func (a *attempt) run(ctx context.Context) error {
 		return a.hungry()
 	case work == chaostest.Picky:
 		return a.picky()
+	case work == chaostest.Tended:
+		return a.tended()
+	case work == chaostest.Exec:
+		return a.visit()
 	case work == chaostest.Backup:
 		a.backUp(stage)
 	case work == chaostest.Burst:
