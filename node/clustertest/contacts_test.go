@@ -71,7 +71,7 @@ func (r *classroom) mustStayInTouch() {
 //
 // memberlist sends a suspicion and its refutation a fixed number of times, also if those datagrams are lost. If either misses its receiver,
 // the suspicion stays: answered probes do not end it, and the suspect ignores a suspicion that it has refuted before. The member is then lost
-// for a moment, long after the outage. The manual states this limit (docs/guides/machines.md, "Large clusters").
+// for a moment, long after the outage. The manual states this limit (docs/reference/machines.md, "Large clusters").
 const longestSuspicion = 72 * time.Second
 
 // A third of the machines get a firewall, and one joins from behind its own. Later all but the voters have one.
