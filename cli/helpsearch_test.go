@@ -30,6 +30,8 @@ func TestHelpFindsWhatUsersSearchFor(t *testing.T) {
 		"make":            "lanjobs help other-tools",
 		"snakemake":       "lanjobs help other-tools",
 		"slurm":           "lanjobs help other-tools",
+		"rename":          "lanjobs leave --help",
+		"IPv6":            "lanjobs join --help",
 	} {
 		con.expect(exit.Done, strings.Fields("help "+query)...)
 		if _, list, _ := strings.Cut(con.out.String(), "\n"); !strings.HasPrefix(list, "  "+want) {

@@ -34,6 +34,7 @@ func joinCommand() *command.Command {
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes,
 		Long: `The first machine creates the cluster, with: lanjobs init
 PEER is the name or address of any member, with :PORT if it is not the default. Without PEER, join searches the local network.
+IPv6 works, also without IPv4: lanjobs join fd77::4
 This machine shows a code, which somebody types on a member: "lanjobs approve CODE". A token from "lanjobs token create" needs no
 approval. Other users can see --token in the list of processes, so prefer --token-file. With -o json, the code is printed first,
 as a separate PairingCode object.`,

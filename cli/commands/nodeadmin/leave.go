@@ -21,6 +21,8 @@ func leaveCommand() *command.Command {
 		Name: "leave", Short: "remove this machine from its cluster; its data is moved aside",
 		Long: `The machine stops its tasks so that they can continue elsewhere, hands over leadership and tells the other members.
 With --force, the command also works if the local node cannot start.
+To rename a machine, let it leave, and then join again under the new name:
+  lanjobs join PEER --node-name NAME
 The machine's data stays in its data folder, which the command names. To remove everything: lanjobs help uninstall`,
 		Takes: command.TakesNode | command.TakesYes,
 		Flags: []command.Flag{{Name: "force", Value: false, Usage: "leave even if other members do not answer or work is lost"}},
