@@ -64,7 +64,7 @@ func linksOf(t *testing.T, page string) (targets []string) {
 	return targets
 }
 
-// exists reports whether a target such as docs/guides/run.md#lists names a file, and a heading in it. Anchors are formed as on GitHub.
+// exists reports whether a target such as docs/reference/run.md#lists names a file, and a heading in it. Anchors are formed as on GitHub.
 func exists(t *testing.T, target string) bool {
 	t.Helper()
 	file, anchor, _ := strings.Cut(target, "#")
