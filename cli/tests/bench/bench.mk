@@ -55,5 +55,5 @@ bench-unequal: ## machines of different speed (as root; needs ffmpeg and paralle
 bench-cpu: ## the CPU test in llvm-mca's models, beside published scores (needs llvm-mca and llvm-objdump of LLVM 22)
 	$(GO) test -C node/machine/host -vet=off -tags bench -run TestModelled
 
-screenshots: ## docs/images, from a real video job (as root, on two idle cores; needs chromium and ffmpeg; a shorter video: LENGTH=60)
+screenshots: ## docs/images, from real jobs (as root, on two idle cores; needs chromium and ffmpeg; a shorter video: LENGTH=60)
 	LANJOBS_SCREENSHOT_SECONDS=$(LENGTH) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestScreenshots -timeout 1h

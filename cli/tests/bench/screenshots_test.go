@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -23,13 +24,10 @@ import (
 )
 
 // TestScreenshots is `make screenshots`. It transcodes a video on three unequal nodes, and saves their dashboard to docs/images.
-// LANJOBS_SCREENSHOT_SECONDS is the length of the video. The captions in README.md and docs/guides/dashboard.md name the CPU quotas.
+// LANJOBS_SCREENSHOT_SECONDS is the length of the video. The caption in docs/guides/dashboard.md names the CPU quotas.
 // It needs two idle cores: on a busy computer no node reaches its quota, and all look equally fast.
 func TestScreenshots(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Fatal("make screenshots needs root, for network namespaces and control groups")
-	}
-	needAll(t, "chromium", "ffmpeg", "ffprobe")
+	needScreenshotTools(t)
 	h := newHousehold(t, computer{name: "pc", slots: 8, cores: 1}, computer{name: "laptop", slots: 4, cores: 0.5}, computer{name: "nas", slots: 4, cores: 0.25})
 	pc := h.Nodes[0]
 	h.seconds(fmt.Sprintf(`ffmpeg -nostdin -v error -f lavfi -i testsrc2=640x360:30:d=%[1]s,noise=alls=8:allf=t -f lavfi -i sine=d=%[1]s \
@@ -48,6 +46,45 @@ func TestScreenshots(t *testing.T) {
 	h.seconds("lanjobs get --wait " + id)
 	h.Ends(pc, id, task.JobSucceeded, 0)
 	screenshot(browser, t, "timeline", home+"/jobs/"+id, "#shares", "#timeline")
+}
+
+// countingJob has tasks that sleep instead of computing, so that its timeline looks the same on a busy computer.
+const countingJob = `name: count
+shards: 14
+lease: {ttl: 10s}
+run: |
+  n=$(cat "$LANJOBS_CHECKPOINT" 2>/dev/null || echo 0)
+  while [ "$n" -lt 6 ]; do
+    sleep 4; n=$((n + 1))
+    echo "$n" | lanjobs task checkpoint
+  done
+`
+
+// TestScreenshotsOfALostMachine makes the picture at the top of README.md, whose caption describes this run.
+// It disconnects pc in the middle of its second pair of tasks, which then go on elsewhere.
+func TestScreenshotsOfALostMachine(t *testing.T) {
+	needScreenshotTools(t)
+	h := newHousehold(t, computer{name: "mini", slots: 2}, computer{name: "nas", slots: 2}, computer{name: "pc", slots: 2})
+	mini, pc := h.Node("mini"), h.Node("pc")
+	id := h.Submit(mini, countingJob)
+	h.WaitFor(5*time.Minute, "pc has finished two tasks, and half of two more", func() bool {
+		harness.Pause(time.Second)
+		checkpoints := slices.DeleteFunc(h.Events(mini, id, string(task.EventCheckpoint)), func(e task.Event) bool { return e.NodeName != pc.Name })
+		return len(checkpoints) >= 2*6+2*3
+	})
+	if out, code := h.Command("ip", "-n", pc.Space, "link", "set", "eth0", "down"); code != 0 {
+		t.Fatal(out)
+	}
+	h.Ends(mini, id, task.JobSucceeded, 5*time.Minute)
+	browser, home := openDashboard(h.Lab, mini)
+	screenshot(browser, t, "lost-machine", home+"/jobs/"+id, "#timeline .lanes", "#timeline .legend")
+}
+
+func needScreenshotTools(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Fatal("make screenshots needs root, for network namespaces and control groups")
+	}
+	needAll(t, "chromium", "ffmpeg", "ffprobe")
 }
 
 // openDashboard starts lanjobs ui and a browser that is logged in there. It returns the browser's tab and the dashboard's address.
