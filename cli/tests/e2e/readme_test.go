@@ -9,6 +9,7 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/task/system/systemtest"
 )
 
 // stepsForTheReadme stands in for sleep, so that the README's count takes no time, and pc is always lost at the same point of it:
@@ -19,23 +20,49 @@ echo >>/tmp/steps
 [ "$(wc -l </tmp/steps)" -le 3 ] || exec /bin/sleep 600
 `
 
-// The test follows two sections of the README on new machines: the set-up, and then the job that survives. The words after a block's backticks say
-// what it is:
+// The test follows two sections of the README on new machines: the set-up, and then the job that survives.
+func TestNetReadmeAtDefaultTempo(t *testing.T) {
+	followReadme(t, "A job survives a lost machine", func(terminals map[string]userTerminal) {
+		for _, terminal := range terminals {
+			terminal.run("cat >.local/bin/sleep; chmod +x .local/bin/sleep", stepsForTheReadme, 0)
+		}
+		terminals["mini"].run("mkdir logs; cd logs; cat >count.yaml", repo.ReadText(t, repo.Root, "testdata", "jobs", "count.yaml"), 0)
+	})
+}
+
+// The test types the README's first examples on the cluster that its set-up makes.
+func TestNetReadmeExamples(t *testing.T) {
+	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
+	mini := followReadme(t, "Three examples", func(terminals map[string]userTerminal) {
+		terminals["mini"].run(`mkdir logs; cd logs
+			ffmpeg -nostdin -v error -f lavfi -i testsrc2=160x90:10:d=1 -f lavfi -i sine=d=1 -preset ultrafast -crf 5 -c:a aac holiday.mov
+			ffmpeg -nostdin -v error -f lavfi -i sine=d=1 a.wav; cp a.wav b.wav
+			echo '#!/bin/sh' >backup.sh; chmod +x backup.sh`, "", 0)
+	})
+	mini.run("for result in holiday-small.mp4 a.mp3 b.mp3; do ffprobe -v error $result; done", "", 0)
+}
+
+// variesInReadme matches the machine that happened to get a task, and the size of a file.
+var variesInReadme = regexp.MustCompile(`\bnas\b|from pc|[\d.]+ [kM]B`)
+
+// followReadme follows the README's set-up on three new machines, and then the section with a heading. Before that, prepare adds what the section
+// needs, and leaves mini in the folder with the reader's files. followReadme returns the terminal of mini.
+// The words after a block's backticks say what it is:
 //
 //	sh on NAME…          commands for each of these machines, which must succeed
 //	sh on mini, lose pc  the same, while the cable of pc is pulled
 //	yaml file NAME       a file to save on mini, beside some logs
 //	text                 lines that the previous commands have printed
-func TestNetReadmeAtDefaultTempo(t *testing.T) {
-	blocks := codeBlocks(t, readmeSection(t, "Set up three machines")+readmeSection(t, "A job survives a lost machine"))
+func followReadme(t *testing.T, heading string, prepare func(terminals map[string]userTerminal)) userTerminal {
+	blocks := codeBlocks(t, readmeSection(t, "Set up three machines")+readmeSection(t, heading))
 	l, w := harness.LAN(t)
 	terminals := threeTerminals(w)
 	for _, terminal := range terminals {
 		terminal.install(l.Exe)
-		terminal.run("cat >.local/bin/sleep; chmod +x .local/bin/sleep", stepsForTheReadme, 0)
 	}
+	prepare(terminals)
 	mini, pc := terminals["mini"], terminals["pc"]
-	mini.run(`mkdir logs; cd logs; for n in 1 2 3 4 5 6; do seq ${n}000 >"day $n.log"; done`, "", 0)
+	mini.run(`for n in 1 2 3 4 5 6; do seq ${n}000 >"day $n.log"; done`, "", 0)
 	tooEarly, _, _ := strings.Cut(pc.run("lanjobs join mini", "", 6), "\n")
 	if !strings.Contains(tooEarly, "lanjobs init") {
 		t.Errorf("before any init, join begins with %q", tooEarly)
@@ -66,12 +93,13 @@ func TestNetReadmeAtDefaultTempo(t *testing.T) {
 		case strings.HasPrefix(b.kind, "yaml file ") && len(words) == 3:
 			mini.run("cat >"+words[2], b.text, 0)
 		case b.kind == "text":
-			mustShow(t, printed, strings.ReplaceAll(b.text, "nas", "…")) // mini may take the work too
+			mustShow(t, printed, variesInReadme.ReplaceAllString(b.text, "…"))
 		default:
 			t.Fatalf("the test does not know blocks of the kind %q:\n%s", b.kind, b.text)
 		}
 	}
 	mini.run(`for n in 1 2 3 4 5 6; do gzip -dc "day $n.log.gz" | cmp - "day $n.log"; done`, "", 0)
+	return mini
 }
 
 // readmeSection returns the text below a heading of the README.

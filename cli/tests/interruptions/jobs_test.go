@@ -134,8 +134,7 @@ var excuses = []struct {
 	places []place
 }{
 	{"it makes no files", []place{
-		{"README.md", "name: count"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
-		{"shards.md", "name: greet"}, {"shards.md", "name: sums"}, {"shards.md", "name: welcome"},
+		{file: "count.yaml"}, {"README.md", "--schedule"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"}, {"checkpoints.md", "name: greet"},
 		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
@@ -148,6 +147,7 @@ var excuses = []struct {
 		{file: "sources.yaml"},
 	}},
 	{"a job that is played does the same", []place{
+		{"README.md", "--each"},
 		{"tutorial.md", "--on nas"}, {"tutorial.md", "--schedule"}, {"schedules.md", "tesseract"}, {"tasks.md", "task next"}, {"tests.md", "go test"},
 	}},
 	{"the name of its file has the fence, so no two runs are equal", []place{{"shards.md", "make_part"}}},
@@ -159,6 +159,7 @@ var excuses = []struct {
 	{"TestRealPrograms plays it", []place{{"checkpoints.md", "gmx mdrun"}, {file: "povray.yaml"}}},
 	{"it needs Windows", []place{{file: "windows.yaml"}, {file: "sources-windows.yaml"}}},
 	{"it needs Blender or ffmpeg; the recipe's own tests in cli/tests/e2e compare its frames", []place{
+		{"README.md", "holiday.mov"},
 		{"blender.md", "scene.blend"}, {"blender.md", "010.blend"},
 		{"video.md", "holiday.mov"}, {"video.md", "resolution=1080\n"}, {"video.md", "--schedule"},
 	}},
