@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"encoding/binary"
 	"hash/crc32"
 	"slices"
 
@@ -10,67 +9,91 @@ import (
 	"lanjobs/transport"
 )
 
-// keptTerms is how many terms a record lists. With more, it would not fit into one page. The oldest gives way.
+// This file keeps the record of the commands that a member has applied (transport.Applied), and compares two such records. A record has the
+// last command and the first command of each recent term. So it can prove a split even after Raft has deleted those entries from its log.
+//
+// For example, two members apply the commands up to index 50 in term 2. Then one is restored from a copy that ends at index 30, and begins
+// term 3 there. Its record shows that term 2 ended at 30, which contradicts the other's command 50 of term 2. The other history is the newer
+// one, because it went on for longer in the common term. appliedbytes.go stores a record.
+
+// keptTerms is how many terms a record lists. With more, it would not fit into one page. The oldest term is dropped.
 const keptTerms = 100
 
 func pointOf(e *raft.Log) transport.Point {
 	return transport.Point{Index: e.Index, Term: e.Term, Sum: crc32.ChecksumIEEE(e.Data)}
 }
 
-// extended returns a record with one more command. It shares no changed memory with a.
-func extended(a transport.Applied, e *raft.Log) transport.Applied {
-	next := pointOf(e)
-	if next.Term != a.Last.Term {
-		start := transport.TermStart{First: next, At: e.AppendedAt.UnixMilli()}
-		if len(a.Terms) > 0 {
-			start.After = a.Last.Index
+// extended returns a copy of a record with one more command. The given record stays as it is.
+func extended(record transport.Applied, e *raft.Log) transport.Applied {
+	command := pointOf(e)
+	beginsTerm := command.Term != record.Last.Term
+	if beginsTerm {
+		start := transport.TermStart{First: command, At: e.AppendedAt.UnixMilli()}
+		if len(record.Terms) > 0 {
+			start.After = record.Last.Index
 		}
-		kept := a.Terms[max(len(a.Terms)+1-keptTerms, 0):]
-		a.Terms = append(slices.Clip(kept), start)
+		dropped := max(len(record.Terms)+1-keptTerms, 0)
+		kept := slices.Clip(record.Terms[dropped:]) // so that append copies the terms
+		record.Terms = append(kept, start)
 	}
-	a.Last = next
-	return a
+	record.Last = command
+	return record
 }
 
 // contradicts reports whether the terms of own prove that it has not applied the last command of other, although it has passed its index.
 func contradicts(own, other transport.Applied) bool {
-	last := other.Last
-	next := slices.IndexFunc(own.Terms, func(s transport.TermStart) bool { return s.First.Index > last.Index })
-	end := own.Last.Index
-	if next < 0 {
-		next = len(own.Terms)
-	} else {
-		end = own.Terms[next].After
-	}
-	if next == 0 || len(other.Terms) == 0 {
+	command := other.Last
+	ownTerm, ownTermEnd, isKnown := termAt(own, command.Index)
+	if !isKnown || len(other.Terms) == 0 {
 		return false
 	}
-	ours, theirs := own.Terms[next-1], other.Terms[len(other.Terms)-1]
-	if ours.First.Term != last.Term || last.Index > end {
+	isInOwnTerm := ownTerm.First.Term == command.Term && command.Index <= ownTermEnd
+	if !isInOwnTerm {
 		return true
 	}
-	bothSawTheStart := ours.After != 0 && theirs.After != 0
-	return bothSawTheStart && ours.First != theirs.First
+	// A restored voter can use the number of a term again. The two terms then begin with different commands.
+	otherTerm := other.Terms[len(other.Terms)-1]
+	bothSawTheStart := ownTerm.After != 0 && otherTerm.After != 0
+	return bothSawTheStart && ownTerm.First != otherTerm.First
+}
+
+// termAt returns the last term of a record that begins at or before an index, and the index of that term's last command. isKnown is false
+// if the record does not reach back so far.
+func termAt(record transport.Applied, index uint64) (term transport.TermStart, end uint64, isKnown bool) {
+	beginsLater := func(s transport.TermStart) bool { return s.First.Index > index }
+	next := slices.IndexFunc(record.Terms, beginsLater)
+	switch {
+	case len(record.Terms) == 0, next == 0:
+		return transport.TermStart{}, 0, false
+	case next < 0:
+		return record.Terms[len(record.Terms)-1], record.Last.Index, true
+	}
+	return record.Terms[next-1], record.Terms[next].After, true
 }
 
 // IsNewer reports whether the history a has more of what happened before a restore than b. A restored machine begins a term right after
 // the last command of its copy, so the history that leaves the common terms later is the newer one.
 func IsNewer(a, b transport.Applied) bool {
-	ofA, ofB := departure(a, b), departure(b, a)
-	switch {
-	case ofA.After != ofB.After:
-		return ofA.After > ofB.After
-	case ofA.First.Index == 0 || ofB.First.Index == 0: // one of them ends here
-		return ofA.First.Index != 0
+	aLeaves := departure(a, b)
+	bLeaves := departure(b, a)
+	if aLeaves.After != bLeaves.After {
+		return aLeaves.After > bLeaves.After
 	}
-	return ofA.At < ofB.At
+	// Both leave after the same command. A history that goes on is newer than one that ends there.
+	aGoesOn := aLeaves.First.Index != 0
+	bGoesOn := bLeaves.First.Index != 0
+	if !aGoesOn || !bGoesOn {
+		return aGoesOn
+	}
+	return aLeaves.At < bLeaves.At // the restored machine has begun its term later
 }
 
-// departure returns the first term of own that other lacks. If there is none, only After is set, to the end of own.
+// departure returns where own leaves the common history: its first term that other lacks. If there is none, only After is set, to the index
+// of the last command of own.
 func departure(own, other transport.Applied) transport.TermStart {
 	for _, start := range own.Terms {
-		isComparable := len(other.Terms) > 0 && start.After >= other.Terms[0].First.Index
-		if isComparable && !hasTerm(other, start) {
+		otherReachesBack := len(other.Terms) > 0 && start.After >= other.Terms[0].First.Index
+		if otherReachesBack && !hasTerm(other, start) {
 			return start
 		}
 	}
@@ -79,39 +102,4 @@ func departure(own, other transport.Applied) transport.TermStart {
 
 func hasTerm(a transport.Applied, start transport.TermStart) bool {
 	return slices.ContainsFunc(a.Terms, func(s transport.TermStart) bool { return s.First == start.First })
-}
-
-// recordHead is the beginning of a stored record. The terms and a CRC-32 follow.
-type recordHead struct {
-	Last  transport.Point
-	Since uint64
-	Terms uint8
-}
-
-var byteOrder = binary.LittleEndian
-
-// encodeTerms is separate from encode, because the terms rarely change.
-func encodeTerms(terms []transport.TermStart) []byte {
-	data, _ := binary.Append(nil, byteOrder, terms) // it fails only for types without a fixed size
-	return data
-}
-
-// encode appends a record to an empty buffer.
-func encode(buffer []byte, a transport.Applied, terms []byte) []byte {
-	data, _ := binary.Append(buffer, byteOrder, recordHead{a.Last, a.Since, uint8(len(a.Terms))})
-	data = append(data, terms...)
-	return byteOrder.AppendUint32(data, crc32.ChecksumIEEE(data))
-}
-
-// decode returns an empty record if the data is damaged. It ignores what an earlier, longer record has left behind.
-func decode(data []byte) transport.Applied {
-	var head recordHead
-	headSize, _ := binary.Decode(data, byteOrder, &head) // the checksum also finds data that is too short
-	terms := make([]transport.TermStart, head.Terms)
-	termsSize, _ := binary.Decode(data[headSize:], byteOrder, terms)
-	end := headSize + termsSize
-	if len(data) < end+crc32.Size || byteOrder.Uint32(data[end:]) != crc32.ChecksumIEEE(data[:end]) {
-		return transport.Applied{}
-	}
-	return transport.Applied{Last: head.Last, Since: head.Since, Terms: terms}
 }
