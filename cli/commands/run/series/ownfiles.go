@@ -1,0 +1,85 @@
+package series
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/cli/files/syncer"
+	"lanjobs/task"
+)
+
+// This file lists the files that a placeholder in --files sends for one item, such as the item's folder for '{//}'. Thousands of items may
+// have the same long list. They share one slice then, which is recognized by the address of its first element.
+
+func byName(a, b syncer.File) int { return strings.Compare(a.Name, b.Name) }
+
+// joinSent merges sorted lists into one sorted list without duplicates.
+func joinSent(lists [][]syncer.File) []syncer.File {
+	if len(lists) == 1 {
+		return lists[0]
+	}
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, byName)
+	return slices.Compact(all)
+}
+
+// longList is the length from which a list of files is worth sharing between items.
+const longList = 16
+
+// ownLists returns the files that each placeholder in --files sends for an item, if it sends any. The caller must not change the lists.
+func (s *Series) ownLists(item string) (lists [][]syncer.File, err error) {
+	if s.OwnFiles == nil {
+		return nil, nil
+	}
+	matches, err := s.OwnFiles(item)
+	if err != nil {
+		return nil, fmt.Errorf("--files %w", err)
+	}
+	for _, names := range matches {
+		if len(names) > 0 {
+			lists = append(lists, s.filesOf(names))
+		}
+	}
+	return lists, nil
+}
+
+// filesOf returns the files with these names, of which there must be at least one. For a long list, each call returns the same slice.
+func (s *Series) filesOf(names []string) []syncer.File {
+	if known := s.longLists[&names[0]]; known != nil {
+		return known
+	}
+	files := task.Map(names, func(name string) syncer.File { return syncer.File{Name: name, Path: s.PathOf(name)} })
+	if s.longLists == nil {
+		s.longLists = map[*string][]syncer.File{}
+	}
+	if len(names) >= longList {
+		s.longLists[&names[0]] = files
+	}
+	return files
+}
+
+// ownFiles returns all files that the placeholders in --files send for an item, sorted by name.
+func (s *Series) ownFiles(item string) ([]syncer.File, error) {
+	lists, err := s.ownLists(item)
+	return joinSent(lists), err
+}
+
+// SentFor returns the names of the files that a job for some items sends to single shards.
+func (s *Series) SentFor(items []string) (names []string) {
+	if len(s.Stage().ItemFiles) > 0 {
+		return items
+	}
+	isListed := map[*syncer.File]bool{}
+	for _, item := range items {
+		lists, _ := s.ownLists(s.itemOf(item)) // the plan has left out an item that lacks one
+		for _, files := range lists {
+			if !isListed[&files[0]] {
+				isListed[&files[0]] = true
+				names = append(names, task.Map(files, func(file syncer.File) string { return file.Name })...)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

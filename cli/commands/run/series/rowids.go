@@ -1,0 +1,104 @@
+package series
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"lanjobs/cli/files/syncer"
+	"lanjobs/task"
+)
+
+// This file gives each row the id by which package syncer knows it. The id comes from the row's content and not from its place, so a user
+// may sort the list or insert rows. For example, the row 1,2 under the heading lr,depth has the same id as the row 2,1 under depth,lr.
+
+// digester names rows by their cells and the names of their columns, in whatever order the table has these.
+type digester struct {
+	columns []string
+	order   []int // the indexes of the columns, sorted by their names
+}
+
+func newDigester(columns []string) digester {
+	d := digester{columns: columns}
+	for _, name := range slices.Sorted(slices.Values(columns)) {
+		d.order = append(d.order, slices.Index(columns, name))
+	}
+	return d
+}
+
+// of returns the digest of a row. Records store it.
+func (d digester) of(row string) string {
+	if len(d.columns) == 0 {
+		return syncer.Digest("\x00" + row)
+	}
+	var text strings.Builder
+	text.Grow(2 * len(row))
+	cells := task.SplitRow(row)
+	for _, i := range d.order {
+		text.WriteString(d.columns[i])
+		text.WriteByte(0) // a separator that no cell contains
+		if i < len(cells) {
+			text.WriteString(cells[i])
+		}
+		text.WriteByte(0)
+	}
+	return syncer.Digest(text.String())
+}
+
+// IDsOf returns the id of each row: its digest, and for each repetition also a number.
+func IDsOf(columns, rows []string) []string {
+	d := newDigester(columns)
+	seen := make(map[string]int, len(rows))
+	return task.Map(rows, func(row string) string {
+		digest := d.of(row)
+		seen[digest]++
+		if n := seen[digest]; n > 1 {
+			return digest + "." + strconv.Itoa(n)
+		}
+		return digest
+	})
+}
+
+// itemOf converts the name of an item in package syncer to the item of a job: a row's id to its text. The name of a file stays as it is.
+func (s *Series) itemOf(name string) string {
+	r := s.Rows
+	if r == nil {
+		return name
+	}
+	if r.byID == nil {
+		r.byID = make(map[string]string, len(r.ids))
+		for i, id := range r.ids {
+			r.byID[id] = s.Files[i]
+		}
+	}
+	return r.byID[name]
+}
+
+// ItemsOf returns the items of the job for some items of package syncer.
+func (s *Series) ItemsOf(names []string) []string { return task.Map(names, s.itemOf) }
+
+// IsAwaited reports whether an earlier job has the items that a delivery awaits.
+func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
+	if s.Rows == nil {
+		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })
+	}
+	st := &job.Stages[0]
+	digests := newDigester(st.Columns)
+	rows := st.Items
+	if len(rows) == 0 {
+		rows = []string{""} // a single command
+	}
+	hasAwaitedRow := false
+	for shard, row := range rows {
+		awaitedID := d.RowAt(shard)
+		if awaitedID == "" {
+			continue
+		}
+		isSameRow := strings.HasPrefix(awaitedID, digests.of(row))
+		if !isSameRow {
+			return false // the delivery awaits a job of another cluster that has the same job id
+		}
+		hasAwaitedRow = true
+	}
+	return hasAwaitedRow
+}
