@@ -132,7 +132,7 @@ func TestStopSavesNoHalfWrittenState(t *testing.T) {
 			d.do(action)
 		}
 		h.add(atSignal, d)
-		if got := h.cutByStop(c.isPiped); got != c.want {
+		if got := h.halfWrittenAtStop(c.isPiped); got != c.want {
 			t.Errorf("%s: %q is half written, want %q", name, got, c.want)
 		}
 	}

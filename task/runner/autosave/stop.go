@@ -13,20 +13,27 @@ import (
 	"lanjobs/task/runner/workspace"
 )
 
-// SaveAfterStop saves the files of a task that has ended after SIGTERM. last is the look at the signal. Run must have returned. The error
-// says why the earlier checkpoint stays.
-func (s *Saver) SaveAfterStop(ctx context.Context, last *guard.Look) error {
+// This file decides whether the files of a stopped task become its checkpoint. The task has ended, so there is no better moment to wait
+// for: either these files are saved, or the earlier checkpoint stays. The guard has noted at SIGTERM which files were open, and the files
+// are listed once more after the task's end.
+//
+// For example, a program is writing model.pt when SIGTERM ends it. The file may be half written, so the earlier checkpoint stays. Another
+// program catches SIGTERM, and only then writes model.pt. That file was closed at the signal and has changed since, so it is saved.
+
+// SaveAfterStop saves the files of a task that has ended after SIGTERM. atSignal is what the guard has seen then. Run must have
+// returned. The error says why the earlier checkpoint stays.
+func (s *Saver) SaveAfterStop(ctx context.Context, atSignal *guard.Look) error {
 	s.saving.Lock()
 	defer s.saving.Unlock()
 	defer s.removeCopies()
-	list, err := s.note(last)
-	if err != nil || !s.hasNews(list, last) {
+	list, err := s.note(atSignal)
+	if err != nil || !s.hasNews(list, atSignal) {
 		return err
 	}
-	if name := s.history.cutByStop(last.Piped); name != "" {
+	if name := s.history.halfWrittenAtStop(atSignal.Piped); name != "" {
 		return fmt.Errorf("%s may be half written", task.ShowFile(name))
 	}
-	if pattern := emptied(s.Workspace.CheckpointFiles, s.saved, list.Stamps()); pattern != "" {
+	if pattern := emptiedPattern(s.Workspace.CheckpointFiles, s.saved, list.Stamps()); pattern != "" {
 		return errors.New("the task has deleted or emptied " + task.ShowFile(pattern))
 	}
 	copied, err := s.copy(list, ctx.Err)
@@ -36,31 +43,49 @@ func (s *Saver) SaveAfterStop(ctx context.Context, last *guard.Look) error {
 	return s.store(ctx, copied)
 }
 
-// cutByStop is halfWritten for a history whose last look was at SIGTERM, and whose last listing was after the task's end.
-func (h *history) cutByStop(isPiped bool) string {
-	isByHandler := func(f *fileHistory) bool {
-		mayHaveDiedInIt := isPiped && f.afterLook == rewritten
-		return !f.isOpen && f.afterLook >= rewritten && !mayHaveDiedInIt
+// halfWrittenAtStop returns a file that the stop may have left half written, or "". The history must end with the look at SIGTERM and the
+// listing after the task's end. isPiped means that the program printed into a pipe whose reader got SIGTERM too, so its handler may have
+// died at its first message, in the middle of a save.
+func (h *history) halfWrittenAtStop(isPiped bool) string {
+	isSavedAfterSignal := func(f *fileHistory) bool {
+		wasClosedAtSignal := !f.isOpen
+		isWrittenSince := f.afterLook >= rewritten
+		mayBeCutOff := isPiped && f.afterLook == rewritten // a file that was replaced by a rename is whole
+		return wasClosedAtSignal && isWrittenSince && !mayBeCutOff
 	}
-	hasSavedItself := slices.ContainsFunc(slices.Collect(maps.Values(h.files)), isByHandler)
-	return h.halfWritten(func(f *fileHistory) bool {
-		isYoungLog := f.isOpen && !f.isWrittenAnew() // otherwise a stop in the first period would lose all
-		return isByHandler(f) || h.hasOutlastedASave(f) || hasSavedItself && (isYoungLog || !f.exists())
-	})
+	programHasSaved := h.hasFile(isSavedAfterSignal)
+	isExcused := func(f *fileHistory) bool {
+		if isSavedAfterSignal(f) || h.hasOutlastedASave(f) {
+			return true
+		}
+		// A program that has saved its state at the signal is trusted with its logs and its deletions. A log is normally known as one
+		// only after a period, so a stop in the first period would otherwise lose all work.
+		mayBeLog := f.isOpen && !f.isWrittenAnew()
+		return programHasSaved && (mayBeLog || !f.exists())
+	}
+	return h.halfWritten(isExcused)
 }
 
-// hasOutlastedASave reports whether a file has stayed open for appending while the program wrote and closed another one.
+// hasOutlastedASave reports whether a file has stayed open for appending while the program wrote and closed another one. It is a log then.
 func (h *history) hasOutlastedASave(log *fileHistory) bool {
-	isLater := func(f *fileHistory) bool { return f.wasFinished && f.restlessUntil-restTime > log.openSince }
-	return log.isAppended && slices.ContainsFunc(slices.Collect(maps.Values(h.files)), isLater)
+	isSavedSinceOpening := func(f *fileHistory) bool {
+		lastRewrite := f.restlessUntil - restTime
+		return f.wasFinished && lastRewrite > log.openSince
+	}
+	return log.isAppended && h.hasFile(isSavedSinceOpening)
 }
 
-// emptied returns a pattern that has lost all its content, or "". A program may clean up at SIGTERM.
-func emptied(patterns []string, before, after map[string]files.Stamp) string {
+func (h *history) hasFile(matches func(*fileHistory) bool) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(h.files)), matches)
+}
+
+// emptiedPattern returns a pattern whose files have lost all their content, or "". A program may clean up at SIGTERM, and that must not
+// replace a good checkpoint.
+func emptiedPattern(patterns []string, before, after map[string]files.Stamp) string {
 	for _, pattern := range patterns {
-		_, had := measure(pattern, before)
-		_, has := measure(pattern, after)
-		if had > 0 && has == 0 {
+		_, sizeBefore := measure(pattern, before)
+		_, sizeAfter := measure(pattern, after)
+		if sizeBefore > 0 && sizeAfter == 0 {
 			return pattern
 		}
 	}
