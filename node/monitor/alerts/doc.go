@@ -3,8 +3,9 @@
 //
 //   - rules.go lists the rules. machines.go, classroom.go, rejoin.go, jobs.go, failures.go, cleanup.go, files.go, waitingfiles.go,
 //     rivals.go, repairs.go and notes.go implement them.
-//   - schedulehealth.go judges each schedule by its outcome, and overdue.go reports the result. stillness.go measures for how long a run has stood
-//     still, progress.go says what ends that time, and excuses.go which time does not count.
+//   - schedulehealth.go judges each schedule by its outcome, and overdue.go, stillruns.go and missed.go report the result. stalls.go
+//     keeps that to one alert for each schedule. stillness.go measures for how long a run has stood still, progress.go says what ends
+//     that time, and excuses.go which time does not count.
 //   - tally.go counts recent events for the rules about rates.
 //   - watch.go opens, updates and closes alerts.
 //   - messages.go groups alerts into messages, handles reminders and silences, and chooses what a watchdog hears.
