@@ -65,7 +65,7 @@ func continues(words, next, indent string) bool {
 	return !strings.HasSuffix(words, ".") && (!unicode.IsUpper(first) || afterSmallWord)
 }
 
-// fillHelp is screen.Fill for lines that must also fit where "…" is written as three dots.
+// fillHelp breaks a text into lines of the help's width. They also fit where "…" is written as three dots.
 func fillHelp(words, first, others string) (lines []string) {
 	for spare := 0; spare < 8; spare += 2 {
 		lines = screen.Fill(words, helpWidth-spare, first, others)

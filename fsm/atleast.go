@@ -121,7 +121,8 @@ func (j *Job) workIn(stage, shard int) int64 {
 	return 1
 }
 
-// chooseJudged is RetryJob.choose for an update that lowers success.at_least. It returns an error if a failed stage would fail again.
+// chooseJudged returns, per stage, the shards to run again after an update that lowers success.at_least. It returns an error if a failed
+// stage would fail again.
 func (j *Job) chooseJudged(judgements []Judgement) (chosen [][]int, n int, _ *task.Problem) {
 	chosen = make([][]int, len(j.Stages))
 	for _, v := range judgements {

@@ -217,7 +217,8 @@ func (e shardEdit) endAttempt(o task.Outcome, made *produced) {
 // keepingItemsOfSuccess is the level from which a batch keeps the results of its finished items if it succeeds with a nonzero exit code.
 var keepingItemsOfSuccess = task.Feature{Level: 7}
 
-// recordSuccess is like record, but keeps Extra.Taken, from which succeed takes the results of the finished items.
+// recordSuccess appends a successful attempt to the shard's history. It keeps Extra.Taken, from which succeed takes the results of the
+// finished items.
 func (e shardEdit) recordSuccess(o task.Outcome) {
 	taken := e.sh.extra().Taken
 	e.record(o, false)

@@ -153,7 +153,8 @@ func (j *Job) graceOf(stage int, named task.Millis) task.Millis {
 	return named
 }
 
-// failCancelled takes the place of fail for a marked shard, however its attempt has ended. It returns an editor that replaces e.
+// failCancelled ends a shard that is marked as cancelled, however its attempt has ended. The shard fails without a retry, or is cancelled
+// if its job or stage stops. It returns an editor that replaces e.
 func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdit {
 	e = e.withRoom()
 	e.keepFinished(o.End, task.VerdictPermanent, printed)

@@ -53,7 +53,7 @@ func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 	}
 }
 
-// eachUse is EachUse for the results, reports and checkpoints of one stage.
+// eachUse calls f for each use of a file by the results, reports and checkpoints of one stage.
 func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 	// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
 	intermediate := UseWork

@@ -23,8 +23,9 @@ func (e shardEdit) mustNotStartAgain(made *produced) bool {
 	return e.sh.State != task.ShardAssigned
 }
 
-// failBegun takes the place of fail for such an attempt, so that none of the reasons for a free retry applies. The shard runs again only
-// after a failure of the task itself, and only if retry.attempts asks for that. It returns an editor that replaces e.
+// failBegun records the failure of an attempt that may have begun, in a stage that starts its tasks once. None of the reasons for a free
+// retry applies. The shard runs again only after a failure of the task itself, and only if retry.attempts asks for that. It returns an
+// editor that replaces e.
 func (e shardEdit) failBegun(o task.Outcome, printed *task.Printed) shardEdit {
 	policy := e.spec.Retry
 	counted := policy.Blame(o) == task.BlameTask

@@ -254,7 +254,8 @@ func (j *Job) hasFileFacts() bool {
 // cancelled, and those that it saved. It returns nil if no attempt has ended yet.
 func (sh *Shard) FailedFiles() []task.File { return sh.FailedFilesNamed("") }
 
-// FailedFilesNamed is FilesNamed for FailedFiles. It does not build the whole list to find one file.
+// FailedFilesNamed returns those of the shard's FailedFiles that have a name, or all of them for "". It does not build the whole list to
+// find one file.
 func (sh *Shard) FailedFilesNamed(name string) []task.File {
 	if x := sh.extra(); sh.State != task.ShardSucceeded && len(x.History) > 0 {
 		return slices.Clone(mergeFiles(FilesNamed(x.Saved, name), FilesNamed(x.Failed, name)))

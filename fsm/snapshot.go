@@ -58,7 +58,7 @@ func (s *State) write(to io.Writer) error {
 // format.
 func Read(from io.Reader) (*State, error) { return New().Snapshot().ReadNext(from) }
 
-// ReadNext is like Read, but the new state shares the memory of its specs with f.
+// ReadNext decodes a snapshot from a reader into a state that shares the memory of its specs with f.
 func (f *Snapshot) ReadNext(from io.Reader) (*State, error) {
 	known := map[string]*Spec{}
 	for _, sp := range f.s.usedSpecs() {

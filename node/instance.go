@@ -201,7 +201,7 @@ func (inst *instance) leader() task.NodeID { return inst.core.knownLeader() }
 
 // askOthers asks the members whether a clone of this node is running, and whether the cluster was recovered. The two checks run
 // in parallel, because each may wait for a timeout. If both fail, the error about the clone is returned. Call it before Raft starts.
-// lastStart is as for clones.Detector.Refuse.
+// This start needs a higher number than lastStart.
 func (inst *instance) askOthers(ctx context.Context) (lastStart uint64, err error) {
 	over := make(chan error, 1)
 	go func() { over <- inst.generations.Ask(ctx) }()

@@ -126,8 +126,8 @@ func (o Outcome) String() string {
 	return string(o.End)
 }
 
-// Brief is like String, but says why a machine has released the attempt, which need not be a drain. Apply must use String below the level of
-// ReleaseReasons, because the audit logs of old and new machines must agree.
+// Brief returns the outcome in a few words. Unlike String, it says why a machine has released the attempt, which need not be a drain. Apply
+// must use String below the level of ReleaseReasons, because the audit logs of old and new machines must agree.
 func (o Outcome) Brief() string {
 	if o.released() {
 		return "released: " + o.Message
@@ -135,7 +135,7 @@ func (o Outcome) Brief() string {
 	return o.String()
 }
 
-// Full is Brief with the outcome's message.
+// Full returns the outcome in a few words, followed by its message.
 func (o Outcome) Full() string {
 	text := o.String() + o.Detail()
 	if o.released() {

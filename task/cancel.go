@@ -17,7 +17,7 @@ const NoGrace Millis = 1
 // MaxKeepTime limits how long a machine may take to store the files of a cancelled task, and so how long a command waits for them.
 const MaxKeepTime = Hour
 
-// StopCancelTask is StopCancel for a task that is cancelled alone. If it has exited already, it may still save its results. It occurs only
+// StopCancelTask stops a task that is cancelled alone. If it has exited already, it may still save its results. It occurs only
 // in stop orders: the task itself reads "cancel".
 const StopCancelTask StopReason = "cancel_task"
 

@@ -153,7 +153,7 @@ func differs[T any](key string, was, is T) string {
 	return fmt.Sprintf("%s was %.200s and is now %.200s", key, cmp.Or(fmt.Sprint(was), "not set"), cmp.Or(fmt.Sprint(is), "not set"))
 }
 
-// changed is like differs, for values that people would not recognise.
+// changed returns "KEY has changed", or "" if the values are equal. It is for values that people would not recognise.
 func changed[T any](key string, was, is T) string {
 	if reflect.DeepEqual(was, is) {
 		return ""

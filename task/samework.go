@@ -160,7 +160,7 @@ func (s *StageSpec) Only(p Purpose) (out StageSpec) {
 // another version.
 func (s *Spec) WorkSum() Sum { return s.Only(ForTwin).twinSum() }
 
-// WorkSumWithoutList is WorkSum without what follows from the list, and from the machines that are awake.
+// WorkSumWithoutList returns a hash of what a job does, without what follows from its list and from the machines that are awake.
 func (s *Spec) WorkSumWithoutList() Sum { return s.Only(ForOtherList).twinSum() }
 
 func (s *Spec) twinSum() Sum {

@@ -31,7 +31,7 @@ type ClientConfig struct {
 	OtherGeneration func(to task.NodeID, generation uint64)
 	// Name returns a node's name for messages, "" if it is not known. May be nil.
 	Name func(id task.NodeID) string
-	// IsLarge is as in Dialer.
+	// IsLarge reports whether the cluster has so many members that their dials together can keep one of them busy.
 	IsLarge func() bool
 	// Clock measures the silence on the connection of the pings. A client that lives only for a few calls needs none.
 	Clock task.Clock

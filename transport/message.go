@@ -99,7 +99,7 @@ type RenewReply struct {
 	Lost         []task.Fence // leases that are no longer valid; the worker must kill their attempts immediately
 	Orders       []StopOrder
 	Unregistered bool
-	// Limits is as in PollReply.
+	// Limits has the time limits of the attempts whose job was updated. Leaders send it from level 13.
 	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
 }
 

@@ -56,7 +56,7 @@ type Option func(*request)
 // Limit sets how long one try may make no progress. The default is TryTimeout.
 func Limit(d time.Duration) Option { return func(r *request) { r.limit = d } }
 
-// Timeout is like Limit, for all tries together. The default is readTimeout or writeTimeout.
+// Timeout sets how long all tries of a request may take together. The default is readTimeout or writeTimeout.
 func Timeout(d time.Duration) Option { return func(r *request) { r.timeout = d } }
 
 func newRequest(base apitype.Request, options []Option, read func(io.ReadCloser) error) request {

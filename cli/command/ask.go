@@ -51,7 +51,7 @@ func (c *Call) Confirm(ctx context.Context, question string) error {
 	return c.verdict(answer, err)
 }
 
-// ConfirmIfAsked is like Confirm, but a script goes on without --yes.
+// ConfirmIfAsked asks a person, and returns an error unless the answer is yes. A script goes on without --yes.
 func (c *Call) ConfirmIfAsked(ctx context.Context, question string) error {
 	answer, err := c.Ask(ctx, question+" [y/N]")
 	if errors.Is(err, ErrNobody) {
@@ -60,7 +60,8 @@ func (c *Call) ConfirmIfAsked(ctx context.Context, question string) error {
 	return c.verdict(answer, err)
 }
 
-// ConfirmBriefly is like ConfirmIfAsked for a question that some release did not ask. See AskBriefly.
+// ConfirmBriefly asks a yes-or-no question that some release did not ask, and returns an error if a person declines. A script goes on, and
+// so does a terminal at which nobody answers for a minute. otherwise says what happens then.
 func (c *Call) ConfirmBriefly(ctx context.Context, question, otherwise string) error {
 	return c.verdict(c.AskBriefly(ctx, question+" [y/N]", "y", otherwise))
 }

@@ -25,7 +25,7 @@ const (
 	TakesYes                        // accepts --yes
 	TakesDryRun                     // accepts --dry-run
 	TakesDataDir                    // accepts --data-dir, but sends no requests to a node
-	// TakesLenientYes is TakesYes for a command that a release had without --yes. An invalid LANJOBS_YES must not begin to fail it.
+	// TakesLenientYes accepts --yes, for a command that a release had without it. An invalid LANJOBS_YES must not begin to fail it.
 	TakesLenientYes
 	TakesCSV // accepts --output with the further format csv; use it instead of TakesOutput
 )

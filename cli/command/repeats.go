@@ -46,7 +46,7 @@ func (c *Call) NoEffect(why string, names ...string) {
 	}
 }
 
-// SayNoEffect is NoEffect for a flag that is known to be given.
+// SayNoEffect tells the user that a flag was given in vain. why completes the sentence "--NAME has no effect".
 func (c *Call) SayNoEffect(name, why string) {
 	c.Report.Note("lanjobs: note: --%s has no effect %s.", name, why)
 }

@@ -27,7 +27,8 @@ func (c *Call) RetypeOnly(names ...string) []string {
 	return c.retypeFlags(slices.DeleteFunc(slices.Clone(c.Words), isOther))
 }
 
-// RetypeWithout is Retype without some flags. It also returns the operands, with the "--" of a command.
+// RetypeWithout returns the words of the command and its flags, without the named flags. It also returns the operands, with the "--" of a
+// command.
 func (c *Call) RetypeWithout(names ...string) (line, operands []string) {
 	end := slices.Index(c.Words, "--")
 	flags := slices.DeleteFunc(slices.Clone(c.Words[:end+1]), func(word string) bool {

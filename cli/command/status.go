@@ -26,7 +26,7 @@ func (c *Call) RecentStatus(ctx context.Context) (*apitype.ClusterView, error) {
 	return v, err
 }
 
-// StatusHere is like RecentStatus, but asks the local node and never a login.
+// StatusHere returns the cluster's status as its leader has it. It asks the local node, and never a login.
 func (c *Call) StatusHere(ctx context.Context) (*apitype.ClusterView, error) {
 	return c.leaderStatus(ctx, c.Reach.ClientHere(), c.Reach.ConnectHere)
 }

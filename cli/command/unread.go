@@ -11,7 +11,7 @@ func (in *Input) HasUnread() bool {
 	return in.hasUnread(func(pipe pipeState) bool { return !pipe.ended })
 }
 
-// HasWaitingBytes is like HasUnread, but a pipe counts only if it has data now.
+// HasWaitingBytes reports whether data waits on standard input now. An empty pipe does not count, although data may still come.
 func (in *Input) HasWaitingBytes() bool {
 	return in.hasUnread(func(pipe pipeState) bool { return pipe.hasBytes })
 }

@@ -55,7 +55,7 @@ func (a *audioRuler) tellsStart() bool {
 	return !isFine(a.video.step) || a.frameTime(0) > a.start+interleaving
 }
 
-// tellsEnd is like tellsStart.
+// tellsEnd reports whether the video stream has too few frames at the end of the audio to measure a hole.
 func (a *audioRuler) tellsEnd() bool {
 	return len(a.tracks) > 0 && (!isFine(a.video.step) || a.lastFrameTime()+interleaving < a.end)
 }

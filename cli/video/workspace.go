@@ -42,7 +42,7 @@ func (w *Workspace) Take(file string) error {
 	return fileop.Rename(file, w.Original())
 }
 
-// Copy is Take for a video that must stay where it is.
+// Copy puts a copy of a video into the workspace, and leaves the original where it is.
 func (w *Workspace) Copy(file string) error {
 	if err := os.MkdirAll(w.Dir, 0o777); err != nil {
 		return err

@@ -26,7 +26,7 @@ type Array[T comparable] struct {
 // New returns an array of n zero records.
 func New[T comparable](n int) Array[T] { return From[T](n, 0) }
 
-// From is like New, but saves the memory of the records below the index from. Those records must never be written.
+// From returns an array of n zero records that has no memory for those below the index from. Those records must never be written.
 func From[T comparable](n, from int) Array[T] {
 	a := Array[T]{n: n, first: from / PageSize}
 	a.pages = make([]*page[T], (n+PageSize-1)/PageSize-a.first)

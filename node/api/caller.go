@@ -45,7 +45,8 @@ func WithClient(ctx context.Context, proof identity.ClientProof) context.Context
 	return withCaller(ctx, Caller{Client: proof.ID, Key: proof.Key})
 }
 
-// WithBrowser is like WithClient for a browser. Anybody can invent a cookie, so the caller is untrusted until it is found in the ledger.
+// WithBrowser marks a request as coming from the client that a browser's cookie names. Anybody can invent a cookie, so the caller is
+// untrusted until it is found in the ledger.
 func WithBrowser(ctx context.Context, claim identity.ClientProof) context.Context {
 	return withCaller(ctx, Caller{Client: claim.ID, Key: claim.Key, browser: true})
 }

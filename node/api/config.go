@@ -19,7 +19,7 @@ import (
 // and View are called within Ledger.Read, so they must not call Ledger.Read themselves.
 type Leader interface {
 	Propose(ctx context.Context, c fsm.Command) (fsm.Result, error)
-	// Remove is like Propose for the removal of a machine. With force it proceeds even if too few other voters answer.
+	// Remove commits the removal of a machine. With force it proceeds even if too few other voters answer.
 	Remove(ctx context.Context, c *fsm.SetNode, force bool) (fsm.Result, error)
 	// SubmitAll commits jobs in order under new ids. It returns one result and one error per job.
 	SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error)

@@ -13,7 +13,7 @@ import (
 
 const longestBackoff = time.Minute
 
-// countingCluster is newCluster at the level from which the ledger counts the failures of each machine.
+// countingCluster returns the usual test cluster, at the level from which the ledger counts the failures of each machine.
 func countingCluster(t *testing.T) *cluster {
 	c := newCluster(t)
 	for _, n := range c.state.Nodes.Members() {

@@ -44,7 +44,7 @@ func (h *wholeJobHandlers) read(ctx context.Context, q *request, local handler) 
 	}
 }
 
-// get is read for a JSON response, which it decodes into v.
+// get sends a read request to the leader, and decodes the JSON response into v.
 func (h *wholeJobHandlers) get[R any, A answerWith[R]](ctx context.Context, q *request, e apitype.Endpoint[apitype.None, R], local handlerOf[A], v *R) error {
 	rep, err := h.read(ctx, q.with(e.Request), untyped(local))
 	if err != nil {

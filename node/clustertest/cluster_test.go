@@ -97,7 +97,8 @@ func runWith(t *testing.T, n int, prepare, f func(c *cluster)) {
 	runSeed(t, tier.FirstSeed(), n, prepare, f)
 }
 
-// runSeed is like runWith, for a test that chooses its seeds. The nodes' own random numbers follow the seed.
+// runSeed runs f on a cluster of n machines in virtual time, with a seed that the test chooses. It calls prepare before it creates the
+// first machine. The nodes' own random numbers follow the seed.
 func runSeed(t *testing.T, seed int64, n int, prepare, f func(c *cluster)) {
 	t.Helper()
 	d := newDiary(t, seed)

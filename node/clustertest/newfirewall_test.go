@@ -11,8 +11,8 @@ import (
 	"lanjobs/transport"
 )
 
-// closePortAbruptly is like closePort on a Linux that has not tracked its connections so far. The firewall takes what arrives on an open
-// connection for a new one and drops it, until the computer itself sends on that connection.
+// closePortAbruptly puts a computer behind the firewall of a Linux that has not tracked its connections so far. The firewall takes what
+// arrives on an open connection for a new one and drops it, until the computer itself sends on that connection.
 func (pc *computer) closePortAbruptly() {
 	pc.closePort()
 	for _, s := range pc.meter.streams() {

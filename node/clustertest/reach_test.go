@@ -172,7 +172,8 @@ func (h *home) mustBeOneCluster() {
 	}
 }
 
-// mustAllBeOneCluster is mustBeOneCluster for a test that knows that all present machines can be connected within a limit.
+// mustAllBeOneCluster waits until all present machines form one cluster. It fails the test if that takes longer than limit, or if the
+// oracle expects several groups.
 func (h *home) mustAllBeOneCluster(limit time.Duration) {
 	h.t.Helper()
 	all, groups := h.where((*resident).isPresent), h.groups(soon)

@@ -94,7 +94,7 @@ func (t *term) propose(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 	return t.send(ctx, c)[0].wait(ctx)
 }
 
-// commit is like propose, but returns a refusal as an error.
+// commit proposes a command and waits for its result. It returns a refusal as an error.
 func (t *term) commit(ctx context.Context, c fsm.Command) (fsm.Result, error) {
 	r, err := t.propose(ctx, c)
 	return r, fsm.ErrorOf(r, err)

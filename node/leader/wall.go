@@ -42,7 +42,7 @@ func (w *wallClock) now(s *fsm.State) time.Time {
 	return w.last
 }
 
-// peek is like now, for other goroutines.
+// peek returns the cluster's time of day without changing the clock, so other goroutines may call it.
 func (w *wallClock) peek(s *fsm.State) time.Time {
 	w.mu.Lock()
 	reading := wallClock{cfg: w.cfg, last: w.last, read: w.read}

@@ -32,7 +32,7 @@ func onItem[B, R any](e apitype.Endpoint[B, R]) func(*visit) {
 	return func(v *visit) { v.send(e.At(v.r.PathValue("ref")), "") }
 }
 
-// onItemWith is like onItem, with a body that is built from the form.
+// onItemWith returns a function that calls e for the item that {ref} in the form's path names, with a body that is built from the form.
 func onItemWith[B, R any](e apitype.Endpoint[B, R], body func(url.Values) B) func(*visit) {
 	return func(v *visit) { onItem(e.With(body(v.r.Form)))(v) }
 }

@@ -101,7 +101,7 @@ func (r *ItemReader) page(ctx context.Context, q TableQuery, after string) (*api
 	return r.List(ctx, apitype.ListItems.At(q.Job.ID).Where(query))
 }
 
-// tableFrom is like Table, after the first page was read.
+// tableFrom reads all selected rows into a table. list is the first page, which the caller has read.
 func (r *ItemReader) tableFrom(ctx context.Context, q TableQuery, list *apitype.ItemList) (*itemtable.Table, error) {
 	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, Headings: list.Headings, IsVideo: hasVideos(q.Job, q.Stages), KeepsNumbers: r.KeepsNumbers}}
 	for {

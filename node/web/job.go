@@ -202,7 +202,8 @@ func (d *jobData) ShowsTail() bool {
 	return !d.HasOneTask() || d.Output == nil || d.Output.Lines == "" || d.Output.Missing != ""
 }
 
-// shownFile is like jobFile, but leaves out the items of a job that has no job file. A page shows only the beginning of the text.
+// shownFile returns the text of a job's file, or "" if it cannot be read. It leaves out the items of a job that has no job file. A page
+// shows only the beginning of the text.
 func shownFile(v *visit, job string) string {
 	text, _, err := v.readText(v.r.Context(), apitype.GetJobFile.At(job).Set("no_items", "1").Request)
 	if err != nil {

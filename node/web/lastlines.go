@@ -37,7 +37,7 @@ func streamsOf(s *apitype.ShardItems) []string {
 	return nil // it waits to run again
 }
 
-// linesForPage is like lastLines, but does not let a page wait long. The lines that did not arrive have a flaw.
+// linesForPage returns the last line of each shard, and waits at most linesWait for them. The lines that did not arrive have a flaw.
 func (v *visit) linesForPage(job task.JobID, shards []apitype.ShardItems) []itemtable.Line {
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, linesWait)
 	defer cancel()

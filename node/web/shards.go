@@ -37,7 +37,7 @@ func nameOf(s *apitype.ShardView) shardName {
 	return shardName{Item: cmp.Or(shown.Subject(maxItem), clip.Middle(s.PinnedName, maxItem)), Ref: s.Ref()}
 }
 
-// noteBelow is like shardNote, but does not repeat the reason for which the shard in the row above waits.
+// noteBelow returns the note of a shard in a table, or "as above" if it waits for the same reason as the shard in the row above.
 func noteBelow(above string, s *apitype.ShardView) string {
 	waits := s.State == task.ShardPending.String() || s.State == "waiting"
 	if note := shardNote(s); !waits || note == "" || note != above {
@@ -46,7 +46,7 @@ func noteBelow(above string, s *apitype.ShardView) string {
 	return "as above"
 }
 
-// shardNote is wholeNote, cut for a page.
+// shardNote says how far a shard is, why it waits, or what went wrong. The text is cut to fit a table.
 func shardNote(s *apitype.ShardView) string {
 	shown := *s
 	shown.Why = whyText(s)

@@ -18,8 +18,8 @@ func (v *visit) askedTask() askedTask {
 	return askedTask{Job: v.askedJob(), Shard: new(v.askedShard())}
 }
 
-// taskToChange is like askedTask for a page that changes the task. It refuses viewers, and clusters with a member that lacks a feature.
-// The page's frame must be loaded.
+// taskToChange returns the task that a request names, for a page that changes it. It refuses viewers, and clusters with a member that lacks
+// a feature. The page's frame must be loaded.
 func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
 	t := v.askedTask()
 	if v.err != nil {

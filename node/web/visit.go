@@ -40,7 +40,7 @@ func (s *Site) handler(f func(*visit)) http.HandlerFunc {
 	}
 }
 
-// form is like handler, but first reads a small form from the request's body.
+// form returns an HTTP handler that reads a small form from the request's body, and then calls f. It shows an error page if either fails.
 func (s *Site) form(f func(*visit)) http.HandlerFunc {
 	return s.handler(func(v *visit) {
 		v.r.Body = http.MaxBytesReader(v.w, v.r.Body, 64<<10)
@@ -61,15 +61,15 @@ func (v *visit) get[B, R any](e apitype.Endpoint[B, R]) R {
 	return *reply
 }
 
-// try is like get, for a part without which the page still works. It reports whether it has a reply, and records no error.
+// try asks the API for a part without which the page still works. It reports whether it has a reply, and records no error.
 func (v *visit) try[R any](e apitype.Endpoint[apitype.None, R]) (_ R, ok bool) {
 	quiet := visit{Site: v.Site, r: v.r, err: v.err}
 	reply := quiet.get(e)
 	return reply, quiet.err == nil
 }
 
-// send is like get, for a write. The request id comes from the form, so a double click acts only once. If one form causes several requests,
-// step makes their ids differ.
+// send sends a write request to the API, and returns its reply. The request id comes from the form, so a double click acts only once. If
+// one form causes several requests, step makes their ids differ.
 func (v *visit) send[B, R any](e apitype.Endpoint[B, R], step string) R {
 	e.ID = task.RequestID(v.r.PostForm.Get("request") + step)
 	return v.get(e)

@@ -37,7 +37,7 @@ func prose(sentence string) string {
 	return tasksOfOnlyStage().ReplaceAllString(apitype.ForPeople(sentence), "$1$2")
 }
 
-// ruleText is like prose for the description of an alert rule, which quotes no text of a user.
+// ruleText returns the description of an alert rule with "task" for "shard". Such a description quotes no text of a user.
 func ruleText(about string) string { return strings.ReplaceAll(about, " shard", " task") }
 
 // readerLabel is the name of the label that marks a job whose output somebody reads. No person has set it.

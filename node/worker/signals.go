@@ -69,7 +69,8 @@ func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(c
 	return nameTimeout(ctx, f(ctx))
 }
 
-// untilStalled is like within, but limits only the time without progress. It is for calls whose request or answer may be large.
+// untilStalled calls f with a context that times out when the call has made no progress for limit. It is for calls whose request or answer
+// may be large.
 func untilStalled(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
 	ctx, cancel := transport.WithStallTimeout(ctx, clock, limit)
 	defer cancel()

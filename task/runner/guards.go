@@ -48,7 +48,8 @@ func (g *guards) start(kind guard.Config) (string, error) {
 	return g.rights.startGuard(kind, g.startWith)
 }
 
-// startWith is start with a function that takes rights away.
+// startWith starts a guard process that outlives the node, and returns its id. restrict takes rights away from the process before it
+// starts.
 func (g *guards) startWith(kind guard.Config, restrict func(*exec.Cmd)) (string, error) {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // rand.Read never fails

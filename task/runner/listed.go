@@ -31,7 +31,8 @@ func addListed(s *preflight.Request, a *task.Assignment, stage *task.StageSpec) 
 	}
 }
 
-// setUpComparing is like setUp, but compares the preferred files of a stage only until a task of it starts, which may change them.
+// setUpComparing finds the program, environment and working directory of a task. It compares the preferred files of a stage only until a
+// task of it starts, which may change them.
 func (pr *preparer) setUpComparing(ctx context.Context, rec *record, u *users.User, s *preflight.Request, stage *task.StageSpec) (*preflight.Program, error) {
 	if !stage.PrefersFiles() || stage.PrefersByItem() {
 		return pr.setUp(ctx, rec, u, s)

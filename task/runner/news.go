@@ -48,7 +48,7 @@ func (r *Runner) watchLog(q output.Query) (news <-chan struct{}, canWatch bool) 
 	return a.logNews.Changed(), true
 }
 
-// canWatchLog is CanWatchLog for a caller that holds Runner.mu. The attempt may be nil.
+// canWatchLog reports whether the attempt runs, under a guard that tells of new output. The caller holds Runner.mu. The attempt may be nil.
 func (a *attempt) canWatchLog() bool {
 	isRunning := a != nil && a.started && !a.ended
 	return isRunning && a.link != nil && a.link.hello.WatchesLogs

@@ -18,8 +18,9 @@ type sentFiles struct {
 	tasks  sent.Tasks
 }
 
-// setUpWithFiles is like setUpComparing. If a file in the workdir is in the way, it asks again with the history of that folder. Most starts
-// find none, and finding the history takes a look at all stored jobs.
+// setUpWithFiles finds the program, environment and working directory of a task that may have files to put into its workdir. If a file in
+// the workdir is in the way, it asks again with the history of that folder. Most starts find none, and finding the history takes a look at
+// all stored jobs.
 func (pr *preparer) setUpWithFiles(ctx context.Context, rec *record, u *users.User, s *preflight.Request, stage *task.StageSpec) (*preflight.Program, error) {
 	if stage.Workdir == "" || len(s.Files) == 0 {
 		return pr.setUpComparing(ctx, rec, u, s, stage)

@@ -9,7 +9,7 @@ import (
 
 // This file prepares the attempts that wait in the guard's slot queue (task.SlotQueue).
 
-// Enqueue is like Start, but the attempt starts only when it is its turn. If that takes too long, it ends with Exit.NoSlot.
+// Enqueue queues an attempt, which starts when it is its turn for a slot. If that takes too long, it ends with Exit.NoSlot.
 func (r *Runner) Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error {
 	return r.start(a, spec, d, &turn)
 }

@@ -124,7 +124,7 @@ func (b *Book) where(match func(Peer) bool) (ids []task.NodeID) {
 // session than the stored one. An entry without addresses keeps the old addresses.
 func (b *Book) Update(id task.NodeID, p Peer) bool { return b.enter(id, p, false) }
 
-// adopt is like Update, but also accepts an entry that seems outdated. It is for a node whose gossip session counter was reset.
+// adopt stores a node's entry in the address book, even if it seems outdated. It is for a node whose gossip session counter was reset.
 func (b *Book) adopt(id task.NodeID, p Peer) { b.enter(id, p, true) }
 
 func (b *Book) enter(id task.NodeID, p Peer, earlier bool) bool {

@@ -48,7 +48,7 @@ func (h *Host) Firewall() Firewall {
 // AddRouter puts a /24 behind a router, as a guest network is. The hosts inside can dial out, and only answers come in. No broadcast passes.
 func (n *Network) AddRouter(inside netip.Prefix) { n.AddNAT(inside, netip.Addr{}) }
 
-// AddNAT is like AddRouter, but all other hosts see the router's address in place of those inside.
+// AddNAT puts a /24 behind a router that translates addresses: all other hosts see the router's address in place of those inside.
 func (n *Network) AddNAT(inside netip.Prefix, outside netip.Addr) {
 	n.change(func() { n.routers[inside] = outside })
 }

@@ -38,7 +38,8 @@ func ByRequest(ctx context.Context) context.Context {
 	return context.WithValue(ctx, errandKey{}, requested)
 }
 
-// ByLongRequest is like ByRequest for calls that may wait for long. They are held back for settleTime.
+// ByLongRequest marks calls that may wait for long, and that this machine also makes while it counts as asleep. They are held back for
+// settleTime.
 func ByLongRequest(ctx context.Context) context.Context {
 	return context.WithValue(ctx, errandKey{}, waiting)
 }

@@ -78,7 +78,7 @@ func (t *Table) endAnnouncing() {
 // wake records that this machine is awake again, whether it has announced its sleep or not.
 func (t *Table) wake() { t.open(briefWaking{}) }
 
-// wakeBriefly is like wake, for the rest of a dark wake.
+// wakeBriefly records that this machine is awake for the rest of a dark wake.
 func (t *Table) wakeBriefly() { t.open(briefWaking{begun: true, slept: task.TotalSleep(t.cfg.Clock)}) }
 
 // wasCutShort reports whether the machine has slept since wakeBriefly.

@@ -29,7 +29,7 @@ func hasBusyBoxCrond(root fs.FS) bool {
 	return false
 }
 
-// continuedLines is plaintext.Lines, but a backslash at the end of a line joins the next one to it.
+// continuedLines yields the lines of a text with their numbers. A backslash at the end of a line joins the next one to it.
 func continuedLines(text string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		first, joined := 0, ""

@@ -155,7 +155,7 @@ func (t *target) command(l *line) []string {
 	return commandOf(l, env, "")
 }
 
-// waitingCommandOf is like command, but the shell always waits for the commands in its background.
+// waitingCommandOf returns the command for a crontab line, with a shell that always waits for the commands in its background.
 func waitingCommandOf(l *line, env map[string]string) []string {
 	if mayHaveBackground().MatchString(l.script) {
 		return commandOf(l, env, origin.WaitAlways)
@@ -163,7 +163,7 @@ func waitingCommandOf(l *line, env map[string]string) []string {
 	return commandOf(l, env, "")
 }
 
-// commandOf is like command. A Bourne shell runs trap before the line.
+// commandOf returns the command that runs a crontab line in its shell. A Bourne shell runs trap before the line.
 func commandOf(l *line, env map[string]string, trap string) []string {
 	script, shell := l.script, env["SHELL"]
 	_, _, variables := divide(env)

@@ -36,7 +36,8 @@ func confirmRetry(ctx context.Context, c *command.Call, j *apitype.JobView, body
 	return c.ConfirmBriefly(ctx, fmt.Sprintf("Retry %s %s?", j.Name, j.ID), "the retry starts")
 }
 
-// announceRerun is announceRetry for all of a job. It always asks, so a script needs --yes.
+// announceRerun prints the notes about a retry of a whole job, and asks whether to run all of it again. It always asks, so a script needs
+// --yes.
 func announceRerun(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) error {
 	preview, err := previewRetry(ctx, c, j, body)
 	if err == nil { // otherwise the retry itself reports the error, after the question

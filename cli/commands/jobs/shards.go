@@ -174,7 +174,8 @@ func (g *shardGroup) add(v *apitype.ShardView, wide, single bool) {
 	}
 }
 
-// succeededRow is like shardRow for a shard that has succeeded and has a row of its own. It says where the shard ran, and for how long.
+// succeededRow returns the table cells of a shard that has succeeded and has a row of its own. It says where the shard ran, and for how
+// long.
 func succeededRow(ctx context.Context, c *command.Call, job task.JobID, v apitype.ShardView) []any {
 	if v.Batch != nil && v.Batch.DoneIn != nil {
 		return []any{screen.State(v.State), v.NodeName, "", "", "", fmt.Sprintf("finished by %s/%d, which has the output", v.Stage, *v.Batch.DoneIn)}

@@ -198,7 +198,7 @@ func unusedCorrection(ctx context.Context, c *command.Call, j *apitype.JobView) 
 // changes returns a text such as "w.py and the script have changed", or "" if nothing has.
 func (u *update) changes(ctx context.Context) string { return u.changesBesides(ctx) }
 
-// changesBesides is like changes, but leaves out some keys, whichever stage has them.
+// changesBesides returns a text such as "w.py has changed", or "" if nothing has. It leaves out the given keys, whichever stage has them.
 func (u *update) changesBesides(ctx context.Context, keys ...string) string {
 	isLeftOut := func(changed string) bool {
 		stage, key, _ := strings.Cut(changed, ".")

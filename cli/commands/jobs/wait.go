@@ -124,7 +124,8 @@ func (a awaited) awaitJob(ctx context.Context, c *command.Call) error {
 	return await.EndedEarly(ctx, c, context.Cause(ctx), fmt.Sprintf("run %s stays queued", a.id), "")
 }
 
-// findJobOrRun is findJob for a command that may wait for the job's end. If it does, it also waits for a queued run to start.
+// findJobOrRun fetches the job that a reference such as JOB/STAGE/3 names. If the reference names a queued run and waits is set, it first
+// waits for that run to start.
 func findJobOrRun(ctx context.Context, c *command.Call, text string, waits bool) (*apitype.JobView, task.Ref, error) {
 	job, ref, missing := findJob(ctx, c, text)
 	if !waits || !errors.Is(missing, task.ErrNotFound) {

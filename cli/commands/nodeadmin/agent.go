@@ -26,7 +26,7 @@ func mayCreateNode(c *command.Call) error {
 	return c.Host.MayCreate(c.Reach.DataDir())
 }
 
-// poll is client.Poll for the local node: it passes a client for that node to each call of done.
+// poll calls done with a client for the local node until it reports true. After the timeout, it returns late.
 func poll(ctx context.Context, c *command.Call, timeout time.Duration, late error, done func(*client.Client) (bool, error)) error {
 	cl := c.Reach.Prober(c.Reach.DataDir())
 	return client.Poll(ctx, c.Clock, host.StartPoll, timeout, late, func() (bool, error) { return done(cl) })

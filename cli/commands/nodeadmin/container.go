@@ -21,7 +21,7 @@ import (
 
 // This file serves a node that is process 1 of a container. Its end would also kill a command that is typed there.
 
-// runFirstProcess is runNode, but starts the node again after a host.Pause.
+// runFirstProcess runs the node in this process, and starts it again after each host.Pause.
 func runFirstProcess(ctx context.Context, c *command.Call, cfg local.Config) error {
 	pause := host.PauseIn(cfg.DataDir)
 	for {

@@ -279,7 +279,8 @@ func joinedAs(v *apitype.ClusterView, worker bool) string {
 	return text + screen.Optional(" (%s)", v.Sentence)
 }
 
-// brieflyJoinedAs is joinedAs for a terminal. It leaves out how the roles may change, because the leader sees to that.
+// brieflyJoinedAs describes in short, for a terminal, the name and role of a machine that has just joined. It leaves out how the roles may
+// change, because the leader sees to that.
 func brieflyJoinedAs(v *apitype.ClusterView) string {
 	n := client.Self(v)
 	tolerance := "not yet fault tolerant"

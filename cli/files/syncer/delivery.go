@@ -91,7 +91,7 @@ func (e *entry) isReplacedByResult(ctx context.Context, source *file) bool {
 	return inPlace && slices.Contains(e.passed, e.work) && source.has(ctx, result)
 }
 
-// check is awaited, and gives up an item whose source has changed.
+// check returns the entry of an item, and reports whether its results are still wanted. It gives up an item whose source has changed.
 func (d *Delivery) check(ctx context.Context, item string) (entry, bool) {
 	e, wanted := d.awaited(item)
 	if !wanted || d.pass.scanner.isAsSent(ctx, &e) {
@@ -104,8 +104,9 @@ func (d *Delivery) check(ctx context.Context, item string) (entry, bool) {
 // filesPerResult is how many files of a row are looked at for each of its results, on average.
 const filesPerResult = 16
 
-// checkForResult is check, but looks less often at a row with many files, which may have as many results. A change that it misses loses
-// nothing: no result replaces an edited file without a copy, and the next run finds the row outdated.
+// checkForResult returns the entry of an item, and reports whether a result of it is still wanted. It checks the sources only now and then
+// for a row with many files, which may have as many results. A change that it misses loses nothing: no result replaces an edited file
+// without a copy, and the next run finds the row outdated.
 func (d *Delivery) checkForResult(ctx context.Context, item string) (entry, bool) {
 	x := d.expected[item]
 	if x != nil && x.unchecked > 0 {
@@ -142,7 +143,8 @@ func (d *Delivery) giveUp(ctx context.Context, item string) {
 	delete(d.postponed, item)
 }
 
-// giveUpUnseen is giveUp for a change that left the stamp as it was. A later run could not see it, so the record must forget the job.
+// giveUpUnseen leaves an item for the next run, because its source has changed although the stamp has not. A later run could not see it, so
+// the record must forget the job.
 func (d *Delivery) giveUpUnseen(ctx context.Context, item string, e entry) {
 	if ctx.Err() == nil {
 		e.forgetContent()

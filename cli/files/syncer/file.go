@@ -38,8 +38,8 @@ func (f *file) has(ctx context.Context, c content) bool {
 	return c.sum != "" && c.Size == f.Size && c.sum == f.checksum(ctx)
 }
 
-// mayHave is has, but the size decides if the content has no checksum, or the file cannot be read. The date would not do: a copy has
-// another one, and an edit may keep a coarse one.
+// mayHave reports whether the file may have a content. The size alone decides if the content has no checksum, or the file cannot be read.
+// The date would not do: a copy has another one, and an edit may keep a coarse one.
 func (f *file) mayHave(ctx context.Context, c content) bool {
 	if c.Size != f.Size {
 		return false

@@ -18,7 +18,7 @@ type Outside struct {
 
 func (o *Outside) mustBeMadeAgain() bool { return o.IsOutdated || o.IsInDoubt }
 
-// madeOutside is MadeOutside for a line that may have none.
+// madeOutside describes the file at the path of an item's result if a job has made it. It returns nil otherwise, or if the line cannot tell.
 func (l *Line) madeOutside(ctx context.Context, item Item, path string, except task.Sum) *Outside {
 	if l.MadeOutside == nil {
 		return nil

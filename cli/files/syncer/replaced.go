@@ -81,7 +81,8 @@ func (r Replaced) Keep(path string) (string, error) {
 	return r.kept.Keep(path, replaced.Owner(Digest(r.cfg.Key)+"-"+r.sourcesID()))
 }
 
-// keepForUser is like Keep, but the file never expires. It is for a file that nothing replaces, and that may be the only copy of its data.
+// keepForUser moves a file out of the way, and returns its new path, where it never expires. It is for a file that nothing replaces, and
+// that may be the only copy of its data.
 func (r Replaced) keepForUser(path string) (string, error) { return r.kept.Keep(path, replaced.User) }
 
 // Expire deletes the files that this line has kept for at least some time, and returns how much that was.

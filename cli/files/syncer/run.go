@@ -300,7 +300,7 @@ func (r *pass) startAll(ctx context.Context, steps []*Step) error {
 	return nil
 }
 
-// readyAmong is stillReady, and reports the steps that have been refused.
+// readyAmong returns the steps whose sources have not changed since the plan. It records the refused steps as failed.
 func (r *pass) readyAmong(steps []*Step) []*Step {
 	ready := r.scanner.stillReady(steps)
 	for _, s := range steps {

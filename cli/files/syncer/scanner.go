@@ -32,7 +32,8 @@ func (sc *scanner) fileAt(path string) (*file, error) {
 // smallFile is the size up to which reading a file takes hardly longer than looking at its date.
 const smallFile = 1 << 20
 
-// sourceAt is fileAt for a source, which may be a long video. A run reads a large one again only if its stamp has changed.
+// sourceAt returns the file at the path of a source, which may be a long video. A run reads a large one again only if its stamp has
+// changed.
 func (sc *scanner) sourceAt(path string) (*file, error) {
 	now, err := sc.fileAt(path)
 	if err != nil || now.Size <= smallFile {
@@ -89,7 +90,7 @@ func (sc *scanner) isAsSent(ctx context.Context, e *entry) bool {
 	return source.has(ctx, e.content)
 }
 
-// sumAhead is readAhead.sumOf for the source of a step.
+// sumAhead returns the checksum of a step's source, or "" if that is larger than what may still be read ahead.
 func (sc *scanner) sumAhead(ctx context.Context, s *Step, left *readAhead) task.Sum {
 	if s.hasFiles() && !left.spend(s.source.Size) {
 		return ""

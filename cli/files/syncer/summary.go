@@ -143,7 +143,7 @@ func showSome(steps []*Step) string {
 	return wording.FirstFew(task.Map(steps, (*Step).Show), namedAtTerminal, ", ")
 }
 
-// showPaths is showSome for paths of the record.
+// showPaths names the first few of some paths in sorted order, and counts the others.
 func showPaths(paths []string) string {
 	return wording.FirstFew(task.Map(sortedSet(paths), task.ShowFile), namedAtTerminal, ", ")
 }

@@ -53,7 +53,7 @@ func (d *deliveries) take() (all map[string][]apitype.ResultView) {
 	return all
 }
 
-// deliver is write, and notes the file for confirm.
+// deliver puts a file into a folder, and reports whether it is new there. It notes the file, and confirms the noted files when that is due.
 func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
 	fresh, err = r.write(ctx, v, into)
 	if err != nil {

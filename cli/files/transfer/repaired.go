@@ -21,8 +21,9 @@ type offeredJob struct {
 	clockOffset time.Duration // what to add to a time of the leader to get that of this machine
 }
 
-// changeSinceRead is like compare, but a change from before the last start of the result's shard makes an input only touched. Only clocks
-// show that order, so a result that replaces the input keeps a copy. It sends requests only for an input that has changed.
+// changeSinceRead returns how an input has changed since the job got it. A change from before the last start of the result's shard makes
+// the input only touched. Only clocks show that order, so a result that replaces the input keeps a copy. It sends requests only for an
+// input that has changed.
 func (s *Sources) changeSinceRead(ctx context.Context, name string, v apitype.ResultView) receipts.Change {
 	change := s.compare(ctx, name, v)
 	sent := s.files[name]

@@ -184,7 +184,7 @@ func (r *Results) offerFailed(ctx context.Context) {
 	r.Call.Report.Note("lanjobs: the files of failed tasks are in %s", filepath.Join(r.Rescue, FailedDir))
 }
 
-// copyNew is copyAll for the files that the job has now.
+// copyNew lists the files that the job has now, and copies those whose names are not in tried.
 func (r *Results) copyNew(ctx context.Context, tried map[string]bool) error {
 	list, err := r.list(ctx, r.Failed)
 	if err != nil {

@@ -44,7 +44,7 @@ func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	return send(ctx, c, spec, false)
 }
 
-// SendAll is like Send, but also uploads the input files of all shards, as --upload asks.
+// SendAll uploads all files of a job, also the input files of its shards, as --upload asks. It records their checksums in the job spec.
 func SendAll(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	return send(ctx, c, spec, true)
 }

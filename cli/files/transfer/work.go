@@ -52,8 +52,8 @@ func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	return syncer.Digest(text.String())
 }
 
-// WorkOf is DigestOf for a comparison of two commands, such as one with --sync and one without. It leaves out how they name their results,
-// and what --files . sends along: the list, earlier results and reports, and the empty file behind a >.
+// WorkOf returns a digest of what a job does, for a comparison of two commands, such as one with --sync and one without. It leaves out how
+// they name their results, and what --files . sends along: the list, earlier results and reports, and the empty file behind a >.
 func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	if look, isVideo := recipe.LookOfJob(spec); isVideo {
 		return syncer.Digest(look)

@@ -18,7 +18,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// reportByCause is ReportFailure for the calm form and for --quiet.
+// reportByCause prints that a job has failed, with its failures grouped by cause. It is for the calm form and for --quiet.
 func reportByCause(ctx context.Context, c *command.Call, j *apitype.JobView, nodeStays bool) {
 	atFault := jobAtFault(ctx, c, j)
 	groups := failedGroups(ctx, c, atFault)

@@ -12,7 +12,8 @@ import (
 	"lanjobs/transport/stream"
 )
 
-// ScheduledRun is Jobs for a run of a schedule. Nobody sees its output or gets its files, so a terminal is told what it has made.
+// ScheduledRun waits until a run of a schedule finishes, whose result determines the exit code. Nobody sees its output or gets its files,
+// so a terminal is told what it has made.
 func ScheduledRun(ctx context.Context, c *command.Call, id task.JobID, from client.Cursor) error {
 	if !c.Report.Calm() || c.Screen.Quiet {
 		return Jobs(ctx, c, []task.JobID{id}, from)

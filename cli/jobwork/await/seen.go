@@ -23,7 +23,8 @@ func MarkSeen(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	}
 }
 
-// MarkSeenByCaller is MarkSeen for a failure that the caller of this command deals with, even if that is a program.
+// MarkSeenByCaller tells the cluster to raise no alert for a failed job, because the caller of this command deals with it, even if that is
+// a program.
 func MarkSeenByCaller(ctx context.Context, c *command.Call, id task.JobID) {
 	_, _ = c.API.Try(ctx, apitype.MarkSeen.At(id), client.Limit(seenTimeout))
 }

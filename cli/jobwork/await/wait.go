@@ -32,13 +32,14 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 	return err
 }
 
-// Submitted is WithoutFetching for new jobs.
+// Submitted waits until new jobs finish, and says how to get their results.
 func Submitted(ctx context.Context, c *command.Call, ids []task.JobID) error {
 	_, err := WithoutFetching(ctx, c, ids, client.Cursor{})
 	return err
 }
 
-// WithoutFetching is Jobs for a command that does not fetch results. It says how to get those. It also returns the jobs, if all have ended.
+// WithoutFetching waits until the jobs finish, and says how to get their results. It returns the jobs if all have ended, and an error that
+// determines the exit code.
 func WithoutFetching(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cursor) ([]apitype.JobView, error) {
 	jobs, err := showUntilEnd(ctx, c, ids, from, Progress(ctx, c))
 	for i := range jobs {
@@ -58,7 +59,8 @@ func offerResults(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	}
 }
 
-// showUntilEnd is Jobs with a display. It also returns the jobs, if all have ended.
+// showUntilEnd shows the jobs on a display until they finish, and then prints their warnings. It returns the jobs if all have ended, and an
+// error that determines the exit code.
 func showUntilEnd(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cursor, d follow.Display) ([]apitype.JobView, error) {
 	jobs, err := follow.Jobs(ctx, c.API, ids, from, d)
 	if err != nil {

@@ -35,7 +35,7 @@ const itemColumns = 40
 // ItemOf returns what a person calls a shard: its item, or its machine in a broadcast. It returns "" if the shard has only a number.
 func ItemOf(v *apitype.ShardView) string { return ShortItem(cmp.Or(v.Item, v.PinnedName)) }
 
-// ItemsOf is like ItemOf, but also counts the other items that a shard has not finished, as in "a.wav and 19 more".
+// ItemsOf returns what a person calls a shard, with the count of its other unfinished items, as in "a.wav and 19 more".
 func ItemsOf(v *apitype.ShardView) string {
 	if v.Batch == nil || v.Item == "" || v.Batch.Done == v.Batch.Items {
 		return ItemOf(v)

@@ -16,7 +16,8 @@ import (
 // other goroutines use the screen.
 func Progress(r *report.Reporter) Display { return progressOn(r, false) }
 
-// Brief is like Progress for a command that shows the output of one job and sums it up. It omits the progress of a job with one shard.
+// Brief returns the progress display for a command that shows the output of one job and sums it up. It omits the progress of a job with one
+// shard.
 func Brief(r *report.Reporter) Display { return progressOn(r, true) }
 
 func progressOn(r *report.Reporter, brief bool) Display {

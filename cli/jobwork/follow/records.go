@@ -40,7 +40,7 @@ type Record struct {
 	Stopped string `json:"finished_after_stop,omitempty"`
 }
 
-// writeRecords is like writeDue, for Logs.Records.
+// writeRecords writes the output of the shards as records (Logs.Records) when their turn comes, until there are no more.
 func (p *orderedPrinter) writeRecords(ctx context.Context, follows bool, fail func(error)) {
 	out := countingWriter{p.Sinks["stdout"].Out, &p.recordWrites}
 	w := &recordWriter{Logs: p.Logs, follows: follows, out: bufio.NewWriterSize(out, 64<<10), spool: &p.spool, turns: newTurns(p.Order)}

@@ -26,7 +26,8 @@ func (l *Loader) lookAround(ctx context.Context) surroundings {
 	return surroundings{node: v.SelfName, several: len(v.Nodes) > 1}
 }
 
-// newAnywhereNotes is anywhereNotes, but a terminal is not told again what is true of the schedule that a spec replaces.
+// newAnywhereNotes returns the notes that a schedule may run on any machine. A terminal gets none if the schedule that spec replaces has
+// the same notes.
 func (l *Loader) newAnywhereNotes(ctx context.Context, spec *task.Spec, here func() surroundings) []string {
 	notes := anywhereNotes(spec, here)
 	if len(notes) == 0 || !l.Call.Report.Calm() {

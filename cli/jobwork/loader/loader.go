@@ -124,7 +124,7 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 	return jobs, diags
 }
 
-// LoadText is jobfile.LoadAll for a file that must be right. It returns at once if ctx ends.
+// LoadText returns the jobs of a job file, or one error that lists all its mistakes. It returns at once if ctx ends.
 func LoadText(ctx context.Context, name string, text []byte, options jobfile.Options) ([]jobfile.Job, error) {
 	return command.Interruptible(ctx, func() ([]jobfile.Job, error) {
 		jobs, diags := jobfile.LoadAll(name, text, options)

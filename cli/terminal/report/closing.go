@@ -51,7 +51,7 @@ func (r *Reporter) LeftOut(names []string, explanation string) {
 	r.LeftOutOfList("", names, explanation)
 }
 
-// LeftOutOfList is LeftOut for files that would have been items. Their names start in dir.
+// LeftOutOfList reports a note about files that would have been items, but that a pattern leaves out. Their names start in dir.
 func (r *Reporter) LeftOutOfList(dir string, names []string, explanation string) {
 	if len(names) == 0 {
 		r.Note("%s", explanation)

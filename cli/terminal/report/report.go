@@ -55,7 +55,7 @@ func (r *Reporter) Warn(format string, args ...any) {
 	fmt.Fprintln(r.Screen.Stderr, strings.Join(lines, "\n"))
 }
 
-// WarnOnce is Warn for a text that a command may come across several times.
+// WarnOnce prints a warning, unless it has printed the same text before.
 func (r *Reporter) WarnOnce(text string) {
 	r.mu.Lock()
 	isRepeated := r.warned[text]

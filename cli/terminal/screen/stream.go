@@ -43,7 +43,8 @@ func (s *Stream) Paint(st Style, text string) string {
 // Text returns a text as it is printed: without marks, and with ASCII for symbols if the terminal does not support UTF-8.
 func (s *Stream) Text(text string) string { return paste.Plain(s.prepared(text)) }
 
-// prepared is like Text, but keeps the marks. A command keeps its symbols, because a file's name may have such a symbol.
+// prepared returns a text with its marks, and with ASCII for symbols if the terminal does not support UTF-8. A command keeps its symbols,
+// because a file's name may have such a symbol.
 func (s *Stream) prepared(text string) string {
 	text = s.aimed(text)
 	if s.utf8 {

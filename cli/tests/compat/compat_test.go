@@ -111,7 +111,8 @@ func sameAnswers(d *harness.Desk, commit string, skip []string, without ...strin
 	sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "answers.json"), skip, without...)
 }
 
-// sameAnswersAs is like sameAnswers, for the commands and answers in a file.
+// sameAnswersAs runs the commands in a file, except those in without, and fails the test if an answer lacks something that the file has
+// recorded.
 func sameAnswersAs(d *harness.Desk, file string, skip []string, without ...string) {
 	d.T.Helper()
 	answers := decodeJSON(d.T, repo.ReadText(d.T, file)).(map[string]any)

@@ -270,7 +270,7 @@ func resultOf(l *harness.Lab, line shellLine, dir string, env []string) (lineRes
 	return lineResult{code: cmd.ProcessState.ExitCode(), stdout: neutral(inShardOrder(stdout.String())), stderr: stderr, changes: changes}, err
 }
 
-// runWithoutTerminal is runAtTerminal for a command whose input is empty, as under cron.
+// runWithoutTerminal runs a command with an empty input, as under cron, and returns its standard error. waits is always false.
 func runWithoutTerminal(cmd *exec.Cmd) (stderr string, waits bool, err error) {
 	var said strings.Builder
 	cmd.Stderr = &said

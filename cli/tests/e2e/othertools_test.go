@@ -100,7 +100,7 @@ func toolSections(t *testing.T) (sections []toolSection) {
 	return slices.DeleteFunc(sections, func(s toolSection) bool { return len(s.steps) == 0 })
 }
 
-// followStep is like follow, but expects a refusal where the guide shows one.
+// followStep runs a step of a guide as its reader does, and returns the output. It expects a refusal where the guide shows one.
 func (u userTerminal) followStep(step toolStep) string {
 	u.t.Helper()
 	if strings.Contains(step.shown, "is no job file") {

@@ -116,8 +116,8 @@ func (u userTerminal) install(program string) {
 	u.run("mkdir -p .local/bin; cat >.local/bin/lanjobs; chmod +x .local/bin/lanjobs", repo.ReadText(u.t, program), 0)
 }
 
-// paste is like run, but pastes the commands at a prompt of zsh, as the owner of a Mac does. The braces keep a command from reading the
-// following lines as its input.
+// paste pastes commands at a prompt of zsh, as the owner of a Mac does, and returns their output. The braces keep a command from reading
+// the following lines as its input.
 func (u userTerminal) paste(commands string, code int) string {
 	u.t.Helper()
 	u.t.Logf("pasted:\n%s", commands)

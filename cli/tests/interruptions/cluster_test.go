@@ -51,7 +51,8 @@ func newCluster(ctx context.Context, t *testing.T, program string) *cluster {
 	return c
 }
 
-// found is like Lab.Start, but keeps the laptop from voting. It also starts no process to ask for the status, which saves most of the CPU time.
+// found starts the nodes and forms a cluster in which the laptop does not vote. It starts no process to ask for the status, which saves
+// most of the CPU time.
 func (c *cluster) found() {
 	first := c.Nodes[0]
 	first.Spawn("init", "--foreground", "--name", "home", "--node-name", first.Name, "--listen", first.Listen)
@@ -115,7 +116,7 @@ func (c *cluster) fetch(n *harness.Member, path string) (body []byte) {
 	return body
 }
 
-// read is like fetch, for an answer in JSON.
+// read returns a node's decoded JSON answer to a GET request. It waits while the cluster has no leader.
 func read[T any](c *cluster, n *harness.Member, path string) (answer T) {
 	c.T.Helper()
 	n.Check(json.Unmarshal(c.fetch(n, path), &answer))

@@ -16,8 +16,8 @@ type claim struct {
 	until time.Duration // by Clock.Awake
 }
 
-// Claim is Promise for the files of a job that a client is about to submit. Unlike a promise, it also holds against Discard, until that
-// client calls Release.
+// Claim protects from deletion, for some minutes, the files of a job that a client is about to submit. Unlike a promise, it also holds
+// against Discard, until that client calls Release.
 func (s *Store) Claim(by string, sums ...task.Sum) {
 	s.changeClaims(by, sums, claim{by, s.cfg.Clock.Awake() + PromiseFor})
 }

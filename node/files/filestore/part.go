@@ -97,7 +97,8 @@ func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	return fsync.Contents(p.file)
 }
 
-// verify is Finish without the last sync, and leaves the file open.
+// verify returns an error if the file does not have the checksum, or an earlier sync has failed. It leaves the file open, and does not sync
+// it.
 func (p *Part) verify(ctx context.Context, sum task.Sum) error {
 	if err := p.grow(); err != nil {
 		return err

@@ -254,8 +254,9 @@ func (s *Store) Promise(sums ...task.Sum) {
 	}
 }
 
-// Expect is Promise for results. It does not hold against a lack of space once the leader calls a file spare, which shows that the ledger
-// has recorded it. Otherwise the results of the last ten minutes would have to fit on the disk.
+// Expect protects results from deletion for some minutes, so that the ledger can record them. It does not hold against a lack of space once
+// the leader calls a file spare, which shows that the ledger has recorded it. Otherwise the results of the last ten minutes would have to
+// fit on the disk.
 func (s *Store) Expect(sums ...task.Sum) {
 	now := s.cfg.Clock.Awake()
 	for _, sum := range sums {

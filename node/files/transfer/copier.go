@@ -35,7 +35,8 @@ func (c *copier) copy(ctx context.Context, job task.JobID, files []task.File) (k
 	return c.copyAs(ctx, job, &transport.KeepRequest{Files: files})
 }
 
-// copyAs is copy for a request that says more than its files.
+// copyAs sends a request to keep files to other machines until one accepts it, and returns that machine. If none does, problem gives the
+// reason.
 func (c *copier) copyAs(ctx context.Context, job task.JobID, q *transport.KeepRequest) (keeper task.NodeID, problem string, err error) {
 	defer func() {
 		if keeper == "" {
@@ -76,7 +77,8 @@ const (
 	slowCopiesFor = time.Minute
 )
 
-// copyIfQuick is like copy, but leaves a slow copy to repair, which continues it.
+// copyIfQuick asks another machine to store a second copy of files, and returns that machine. It leaves a slow copy to repair, which
+// continues it.
 func (c *copier) copyIfQuick(ctx context.Context, job task.JobID, files []task.File) (keeper task.NodeID, problem string, err error) {
 	if c.Clock.Awake() < time.Duration(c.slowUntil.Load()) {
 		return "", "", nil

@@ -72,7 +72,8 @@ func StopOrder(s *fsm.State, now task.Instant, l *fsm.Lease) (reason task.StopRe
 	return "", 0, false
 }
 
-// cancelOrder is StopOrder for a shard that is cancelled: alone, with its job, or with its stage. The shortest grace period counts.
+// cancelOrder reports whether a running shard must stop because it is cancelled: alone, with its job, or with its stage. It also returns
+// the reason and the grace period. The shortest grace period counts.
 func cancelOrder(j *fsm.Job, ref task.ShardRef) (reason task.StopReason, grace task.Millis, ok bool) {
 	own := j.Spec.Stages[ref.Stage].Lease.StopGrace
 	grace = own

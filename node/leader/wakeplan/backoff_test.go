@@ -43,7 +43,7 @@ func (h *home) wakeFor(awake task.Millis, keeps bool) {
 	}
 }
 
-// pass is like after, but the time also counts for leases.
+// pass lets time pass in the ledger, so that it also counts for leases.
 func (h *home) pass(d task.Millis) {
 	for ; d > 0; d -= fsm.MaxElapsed {
 		h.s.ApplyEntry(h.s.Index+1, &fsm.Entry{Leader: "a", Elapsed: min(d, fsm.MaxElapsed), Wall: h.s.Wall})

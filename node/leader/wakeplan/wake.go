@@ -42,7 +42,8 @@ const leastSleep = 30 * task.Second
 // LeftAlone returns why a machine is not woken at a time although its owner allows that, or "".
 func LeftAlone(n *fsm.Node, at time.Time) Obstacle { return leftAlone(n)(at) }
 
-// leftAlone is LeftAlone for many times. A sleeping machine cannot report that it begins or ceases to yield, so its rules decide.
+// leftAlone returns a function that says why a machine is not woken at a given time, or "". A sleeping machine cannot report that it begins
+// or ceases to yield, so its rules decide.
 func leftAlone(n *fsm.Node) func(at time.Time) Obstacle {
 	inHours, zone := yield.InHours(n.Yield.Order.Rules.Hours), time.FixedZone("", n.Wake.Zone)
 	return func(at time.Time) Obstacle {

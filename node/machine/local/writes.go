@@ -26,7 +26,7 @@ func (s *Store) update(bucket []byte, f func(*bbolt.Bucket) error) error {
 	return <-s.writes.add(func() error { return s.commit(bucket, f) })
 }
 
-// updateWithin is like update, but returns ErrStillWriting after a time limit.
+// updateWithin calls f with a bucket in a write transaction. It returns ErrStillWriting if that has not ended within limit.
 func (s *Store) updateWithin(limit time.Duration, bucket []byte, f func(*bbolt.Bucket) error) error {
 	result := s.writes.add(func() error { return s.commit(bucket, f) })
 	select {

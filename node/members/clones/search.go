@@ -64,7 +64,7 @@ func (d *Detector) search(ctx context.Context, timeout time.Duration) findings {
 	return combine(searchAll(ctx, awake, d.askMember))
 }
 
-// searchAgain is like search for a running node, which also knows from gossip where its id runs.
+// searchAgain looks for twins of a running node. It asks the contacts, and also tries the addresses at which gossip lists this node's id.
 func (d *Detector) searchAgain(ctx context.Context) findings {
 	var addrs []string
 	for _, other := range d.Net.Gossip.Copies(d.Self.NodeID) {
@@ -99,7 +99,7 @@ func (d *Detector) meet(ctx context.Context, addr string) findings {
 	return d.challenge(ctx, addr, 0)
 }
 
-// challenge is like meet, but lets the twin give way first. accepted is as in transport.TwinRequest.
+// challenge looks for a twin at an address, and lets that twin give way first. accepted is as in transport.TwinRequest.
 func (d *Detector) challenge(ctx context.Context, addr string, accepted uint64) findings {
 	ctx, cancel := transport.WithTimeout(ctx, d.Clock, network.LateCheckTimeout)
 	defer cancel()

@@ -28,7 +28,7 @@ type OldNode struct {
 	ClusterIsFull bool
 }
 
-// replace is join for a machine with an old node.
+// replace joins a cluster on a machine that already has a node, which the new one replaces.
 func (j *joiner) replace(ctx context.Context, token string, old *OldNode) (cluster string, err error) {
 	before, err := identity.Read(j.cfg.DataDir)
 	isMember := err == nil && before.Member()

@@ -53,7 +53,7 @@ func (s *Sender) Notify(ctx context.Context, c task.Channel, n task.Notification
 	return err
 }
 
-// Test is Notify for a test message. It also returns the start of a webhook's answer, because a webhook may refuse a message with any status.
+// Test sends a test message once. It also returns the start of a webhook's answer, because a webhook may refuse a message with any status.
 // The answer may come from a private service, so only the administrator who asked for the test may see it.
 func (s *Sender) Test(ctx context.Context, c task.Channel, n task.Notification) (answer string, err error) {
 	return s.deliver(ctx, c, n)

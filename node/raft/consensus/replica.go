@@ -160,8 +160,8 @@ func (r *Replica) LeaderID() task.NodeID {
 // confirmTimeout is how long ConfirmedLeaderID waits for the voters. It exceeds the time after which a leader without them steps down.
 const confirmTimeout = 2 * time.Second
 
-// ConfirmedLeaderID is like LeaderID, but a leader asks its voters first. Otherwise it would name itself for a moment after their loss.
-// If the voters are only slow, it stays the leader.
+// ConfirmedLeaderID returns the id of the leader, or "" if none is known. A leader asks its voters first. Otherwise it would name itself
+// for a moment after their loss. If the voters are only slow, it stays the leader.
 func (r *Replica) ConfirmedLeaderID(ctx context.Context) task.NodeID {
 	if r.Leads() {
 		r.Streams.Resume()

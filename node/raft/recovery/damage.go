@@ -147,8 +147,8 @@ func (d *Damage) Recover() (err error) {
 	return n.continueAlone(h, decision)
 }
 
-// continueAlone is beginGeneration for a node without a cluster, whose identity has no generation. Its ledger still needs a new one, or it
-// would grant the fences of lost attempts again.
+// continueAlone begins a new generation in the ledger of a node without a cluster, whose identity has no generation. The ledger needs one
+// all the same, or it would grant the fences of lost attempts again.
 func (n *stoppedNode) continueAlone(h *raftstore.History, d *Decision) error {
 	entry := &fsm.Entry{Wall: n.cfg.Clock.Wall().UnixMilli(), Commands: []fsm.Command{&fsm.NewGeneration{By: d.By, Reason: d.Reason}}}
 	h.Index++

@@ -80,7 +80,8 @@ func quoted(text string, needsApostrophe bool) Cell {
 	return Cell{Text: text, IsQuoted: true}
 }
 
-// Measurement is like Text, but leaves fractions such as 0.910 and 1e-05 numbers too, so that a column of them can be sorted and plotted.
+// Measurement returns a cell for a measured value. Fractions such as 0.910 and 1e-05 stay numbers, so that a column of them can be sorted
+// and plotted. Any other value is kept as it is written.
 func Measurement(text string) Cell {
 	if m := fraction().FindStringSubmatch(text); m != nil && digits(m[1]+m[2]) <= floatDigits {
 		return Cell{Text: text}

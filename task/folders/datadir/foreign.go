@@ -50,7 +50,8 @@ func (e *Entry) firstForeignIn(dir fs.FS, folder string) string {
 	return ""
 }
 
-// findAsStored is like find, but also takes "Runner" for "runner" if the file system does. all is the content of the folder.
+// findAsStored returns the entry for a name in the folder e, or nil. It takes "Runner" for "runner" if the file system does. all is the
+// content of the folder.
 func (e *Entry) findAsStored(dir fs.FS, folder, name string, all []fs.DirEntry) *Entry {
 	if held := e.find(name); held != nil {
 		return held

@@ -16,7 +16,7 @@ const WholeTree = "**"
 // IsTree reports whether a path stands for a whole tree.
 func IsTree(p string) bool { return path.Base(p) == WholeTree }
 
-// FindPreferred is like Find, for the paths of placement.prefer_same_files.
+// FindPreferred returns the fingerprints of the files and the trees that the paths of placement.prefer_same_files name on this machine.
 func FindPreferred(st *task.StageSpec, dir string, paths []string) (files, trees []task.SamePath, err error) {
 	for _, p := range paths {
 		top := path.Dir(p)
@@ -41,7 +41,8 @@ type Preference struct {
 	Tolerance task.Tolerance `json:"leeway"`
 }
 
-// Preferred is like Wanted, for a stage with placement.prefer_same_files.
+// Preferred returns the files and trees that a machine should have for some items of a stage with placement.prefer_same_files. first is the
+// place of the first item in the list.
 func Preferred(st *task.StageSpec, machine string, first int, items []string) Preference {
 	return Preference{Files: pick(st, st.SameFiles.Preferred, machine, first, items), Trees: pick(st, st.SameFiles.Trees, machine, first, items)}
 }

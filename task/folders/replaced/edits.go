@@ -52,7 +52,7 @@ func (s *store) dropNotes(drop func(editNote) bool) {
 	}
 }
 
-// KeepEdit is Keep for a version that has changed while a task of an editor ran. It deletes the editor's earlier copy of that file.
+// KeepEdit keeps a copy of a version that has changed while a task of an editor ran. It deletes the editor's earlier copy of that file.
 func (w Workdir) KeepEdit(v Version, by Editor) (Kept, error) {
 	s, err := create(w.Root)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 // Measure returns how much is kept, by anybody, and whether that is large for its disk.
 func (f Folder) Measure() task.ReplacedFiles { return f.Weigh(f.Count()) }
 
-// Weigh is Measure for a caller that has the Count.
+// Weigh returns the kept amount that the caller has counted, and whether that is large for its disk.
 func (f Folder) Weigh(kept Amount) task.ReplacedFiles {
 	measured := task.ReplacedFiles{Files: kept.Files, Bytes: kept.Bytes}
 	if kept.Files == 0 {

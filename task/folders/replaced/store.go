@@ -44,7 +44,7 @@ func open(p parent) (*store, error) {
 	return &store{Root: root, parent: p}, err
 }
 
-// create is open, but makes the folder if it is missing.
+// create opens the folder of the kept files, and makes it if it is missing.
 func create(p parent) (*store, error) {
 	top, err := p.Stat(".")
 	if err != nil {

@@ -65,7 +65,7 @@ func merged(earlier, later url.Values) url.Values {
 	return all
 }
 
-// Set is Where for one parameter.
+// Set adds one query parameter. It replaces an earlier one of the same name.
 func (e Endpoint[Body, Reply]) Set(name, value string) Endpoint[Body, Reply] {
 	return e.Where(url.Values{name: {value}})
 }

@@ -189,7 +189,7 @@ type StageView struct {
 	Rerun *TaskGroup `json:"rerun,omitempty"`
 }
 
-// Work is like JobView.Work.
+// Work returns the counts that people want to see: of items if shards have several, and otherwise of shards.
 func (s *StageView) Work() Counts { return *cmp.Or(s.Items, &s.Shards) }
 
 type ShardView struct {

@@ -51,7 +51,8 @@ func (s *ShardView) Failure() string {
 // Cause returns Last without its machine, so that the same error on another machine is the same text.
 func (s *ShardView) Cause() string { return strings.Replace(s.Last, " on "+s.NodeName, "", 1) }
 
-// WhyForPeople is ForPeople for Why. It leaves the end of the last attempt as it is, because that may quote the user's text.
+// WhyForPeople returns Why in the words of a person. It leaves the end of the last attempt as it is, because that may quote the user's
+// text.
 func (s *ShardView) WhyForPeople() string {
 	if s.State == task.ShardFailed.String() {
 		return labelled("failed", s.Failure())

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// FromBusyBox is FromCrontab for the crond of BusyBox. That counts the days of a month from 0, lets a range pass the end of its field, and
-// never wants both day fields to match.
+// FromBusyBox returns the cron expression that fires when the crond of BusyBox runs a line with these time fields. That crond counts the
+// days of a month from 0, lets a range pass the end of its field, and never wants both day fields to match.
 func FromBusyBox(when string) (string, error) {
 	written := strings.Fields(when)
 	if len(written) != len(fields) {

@@ -68,7 +68,7 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 // ignoreError stands in for say where another caller reports the errors.
 func ignoreError(message, suggestion string) {}
 
-// parseFields is parseCron for the five fields of an expression.
+// parseFields parses the five fields of a cron expression, and reports each error to say.
 func parseFields(parts []string, say func(message, suggestion string)) cron {
 	var both bool
 	parts[4], both = strings.CutPrefix(parts[4], bothDays)

@@ -117,7 +117,7 @@ func (d dialect) value(f *field, text string) (int, bool) {
 	return n, isNumber && (isInRange || isSundayZero)
 }
 
-// weekdays is item for the weekday field. Its result has our numbers, with Sunday as 0.
+// weekdays returns the set of weekdays that a value, a range or * names in a dialect. Its result has our numbers, with Sunday as 0.
 func (d dialect) weekdays(item string) (set uint64, ok bool) {
 	if d != spring {
 		set, ok = d.item(&quartzWeek, item)

@@ -158,7 +158,8 @@ func (c *foreignCron) translateFrom(d dialect) (translation, error) {
 	return translation{dialect: d, expression: strings.Join(parts, " "), seconds: seconds}, nil
 }
 
-// formatLike is format, but keeps a step if the field was written with one. For minutes, */n and a list differ when the clocks go back.
+// formatLike converts a bit set of values back into the text of a cron field, with a step if the field was written with one. For minutes,
+// */n and a list differ when the clocks go back.
 func (f *field) formatLike(written string, set uint64) string {
 	values := members(set)
 	if !strings.Contains(written, "/") || len(values) < 2 || values[1]-values[0] == 1 {

@@ -50,8 +50,8 @@ func (c *foreignCron) advice(found []translation) (message, suggestion string) {
 	return message, "to run " + wording.AndList(changes) + " instead: " + c.proposal(found)
 }
 
-// equalAdvice is advice for translations that have the same times. An expression without seconds may be one that has lost another field,
-// and its hour would then become a day of the month. So the error says how it was read.
+// equalAdvice returns the error for an expression whose translations all have the same times. An expression without seconds may be one that
+// has lost another field, and its hour would then become a day of the month. So the error says how it was read.
 func (c *foreignCron) equalAdvice(found []translation) (message, suggestion string) {
 	suggestion = c.proposal(found)
 	if c.lacksSeconds {

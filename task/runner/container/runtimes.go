@@ -144,7 +144,7 @@ func (rs *Runtimes) Look() (out []task.RuntimeStatus) {
 	return out
 }
 
-// Check is like Look, but first asks the runtimes that jobs have needed before.
+// Check returns the state of the installed runtimes. It first asks those again that jobs have needed before.
 func (rs *Runtimes) Check(ctx context.Context) []task.RuntimeStatus {
 	var asking sync.WaitGroup
 	for _, name := range programs {

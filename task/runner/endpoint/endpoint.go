@@ -105,7 +105,8 @@ func (e *Endpoint) serve(l net.Listener) {
 // Close closes the socket, cancels running requests and closes all connections.
 func (e *Endpoint) Close() { e.Leave().Close() }
 
-// Leave is like Close, but returns the socket for another endpoint. It returns nil if there is none, as on every later call.
+// Leave cancels the running requests and closes all connections, but returns the socket for another endpoint. It returns nil if there is
+// none, as on every later call.
 func (e *Endpoint) Leave() *Spare {
 	e.mu.Lock()
 	socket, server := e.socket, e.server

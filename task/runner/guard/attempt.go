@@ -301,7 +301,8 @@ func (g *guard) endWithSurvivors(a *attempt, survivors []int) {
 // markEnded records that parts of an attempt have ended. The last part finishes the attempt, and starts those that get its slot.
 func (g *guard) markEnded(a *attempt, ended part) { g.runAll(g.endParts(a, ended)) }
 
-// endParts is like markEnded, but returns the attempts that get the slot. The caller must run them.
+// endParts records that parts of an attempt have ended. After the last part, it finishes the attempt and returns the attempts that get its
+// slot. The caller must run them.
 func (g *guard) endParts(a *attempt, ended part) (next []*attempt) {
 	g.mu.Lock()
 	before := a.done

@@ -67,7 +67,7 @@ func (a *attempt) noteWaitEnded() {
 	}
 }
 
-// enforceWaiting is enforce for the programs that wait for OpDisown. The caller holds mu.
+// enforceWaiting ends the programs that wait for OpDisown, once their kill deadline has passed. The caller holds mu.
 func (g *guard) enforceWaiting(now task.Boot) {
 	if g.waiting != nil && now >= g.waiting.deadlines.Kill {
 		g.endWaiting()

@@ -75,7 +75,7 @@ func (m *memoryKills) look() {
 	}
 }
 
-// lookIfDue is like look, but reads the counter only every readEvery.
+// lookIfDue records the new kills, unless the counter was read less than readEvery ago.
 func (m *memoryKills) lookIfDue() {
 	m.mu.Lock()
 	isDue := m.age()-m.read >= readEvery
@@ -120,7 +120,8 @@ func (m *memoryKills) claim(a *attempt) bool {
 	return m.remove(func(k memoryKill) bool { return k.suspect == a })
 }
 
-// claimKilled is like claim for an attempt that has died by SIGKILL. That is better evidence, so it may clear another suspect.
+// claimKilled removes the kill that explains why an attempt has died by SIGKILL, and reports whether there was one. Such a death is better
+// evidence than a suspicion, so it may clear another suspect.
 func (m *memoryKills) claimKilled(a *attempt) bool {
 	m.suspect(a)
 	return m.claim(a) || m.remove(func(k memoryKill) bool { return k.explains(a) })
@@ -270,7 +271,7 @@ func (g *guard) answerKilled(a *attempt, position int64) {
 	g.notify(&Message{Op: OpKilled, X: a.x, From: position, OOM: a.meter.lostItem.killed})
 }
 
-// judgeItem is outOfMemory for a running batch that has finished an item.
+// judgeItem judges whether a running batch has run out of memory during the item that it has just finished.
 func (g *guard) judgeItem(a *attempt) memoryEnd {
 	g.mu.Lock()
 	alive, m := a.alive(), a.meter

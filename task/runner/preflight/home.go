@@ -20,7 +20,7 @@ func (v *vars) setWithHome(name, text string) (err error) {
 	return nil
 }
 
-// expandFolder is expand for a workdir. The ~ of a job file has become ${HOME}, which Windows does not set.
+// expandFolder replaces the variables in a workdir. The ~ of a job file has become ${HOME}, which Windows does not set.
 func (v *vars) expandFolder(text string) (string, error) {
 	dir, err := v.expand(text)
 	if rest, unset := strings.CutPrefix(dir, "${HOME}"); unset && runtime.GOOS == "windows" {

@@ -29,7 +29,8 @@ func WritingOf(procs []Info, dir string) (w Writing) {
 // stillWait limits the wait for processes that have got SIGSTOP. A thread stops only after its current write, and when it next gets a CPU.
 const stillWait = 3 * time.Second
 
-// WritingOfStopped is WritingOf for processes that have got SIGSTOP. It first waits until they stand still, and also sets Piped.
+// WritingOfStopped returns what processes that have got SIGSTOP are writing in a folder. It first waits until they stand still, and also
+// sets Piped.
 func WritingOfStopped(procs []Info, dir string, clock task.Clock) Writing {
 	giveUp := clock.Awake() + stillWait
 	for _, p := range procs {

@@ -15,7 +15,7 @@ import (
 // This file decides which absolute links a checkpoint accepts. Each must come back as a link, together with the other links on its route,
 // and must then lead to what it does now. A copy in its place would not do: ln -sfn would put the next link into the copied folder.
 
-// addLink is addCovered for an entry of a folder that is a link.
+// addLink adds what a pattern covers at or below a link in a folder, and reports whether there is any.
 func (w *Workspace) addLink(found *coveredFiles, pattern, name string) (isAny bool, err error) {
 	isCovered := Covers([]string{pattern}, name)
 	r, isAbsolute := w.absoluteRoute(path.Dir(name), name)
@@ -30,7 +30,8 @@ func (w *Workspace) addLink(found *coveredFiles, pattern, name string) (isAny bo
 	return w.addCovered(found, pattern, name)
 }
 
-// addTop is addCovered for the part of a pattern before its first wildcard. Any folder in it may be a link.
+// addTop adds what a pattern covers at or below top, its part before the first wildcard, and reports whether there is any. Any folder in
+// top may be a link.
 func (w *Workspace) addTop(found *coveredFiles, pattern, top string) (isAny bool, err error) {
 	r, isAbsolute := w.absoluteRoute(".", top)
 	switch {

@@ -67,7 +67,8 @@ func (w *Workspace) SaveCheckpoint(ctx context.Context, c Carrier, record Checkp
 	}
 }
 
-// SaveCheckpointWithoutJournals is SaveCheckpoint for only the files that CheckpointFiles names.
+// SaveCheckpointWithoutJournals stores the files that CheckpointFiles covers, without the journals of their databases, and then calls
+// record.
 func (w *Workspace) SaveCheckpointWithoutJournals(ctx context.Context, c Carrier, record CheckpointRecorder) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

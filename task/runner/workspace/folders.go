@@ -11,8 +11,8 @@ import (
 
 // This file finds the results that are folders.
 
-// FolderPatterns is Patterns for only those patterns that may name a folder. They have no wildcard, and their last part has a name: with an
-// empty variable, out/${NAME} must not mean all of out.
+// FolderPatterns returns those patterns that may name a folder, with their variables expanded. They have no wildcard, and their last part
+// has a name: with an empty variable, out/${NAME} must not mean all of out.
 func FolderPatterns(patterns []string, vars []task.KV) (out []string) {
 	for _, pattern := range patterns {
 		_, last := path.Split(expand(strings.TrimSuffix(pattern, "/"), vars))
@@ -28,7 +28,8 @@ func (w *Workspace) mayBeFolder(pattern string) bool {
 	return slices.Contains(w.Folders, pattern) && len(FolderPatterns([]string{pattern}, w.item)) > 0
 }
 
-// findWithFolder is find for a pattern of the results, which may name a folder.
+// findWithFolder returns what a pattern of the results matches in the task's directory. A pattern that names a folder matches all files in
+// it.
 func (w *Workspace) findWithFolder(pattern string) (glob.Matches, error) {
 	if !w.mayBeFolder(pattern) {
 		return w.find(pattern)

@@ -16,7 +16,8 @@ func (w *Workspace) NoteInputs() {
 	w.noteMatches(w.Reports)
 }
 
-// NoteItemInputs is NoteInputs for the patterns that name the current item, before the task gets that item.
+// NoteItemInputs remembers the files that match those patterns of the reports that name the current item. Call it before the task gets that
+// item.
 func (w *Workspace) NoteItemInputs() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

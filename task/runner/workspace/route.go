@@ -59,7 +59,7 @@ func (w *Workspace) asStored(name, text string) task.CheckpointLink {
 	return task.CheckpointLink{Name: name, Text: text}
 }
 
-// textOf is the reverse of asStored, for the directory of this attempt.
+// textOf returns the text that a stored link must have in the directory of this attempt.
 func (w *Workspace) textOf(link task.CheckpointLink) string {
 	if !link.IsAbsolute() {
 		return link.Text
@@ -81,8 +81,8 @@ func (w *Workspace) dirAs(base task.LinkBase) string {
 	return w.Dir
 }
 
-// OpenCovered is OpenFile for the files and folders of a checkpoint, which may lie behind an absolute link. It opens the end of their
-// route with OpenFile too, so a link that the task changes meanwhile cannot lead out.
+// OpenCovered opens a file or folder of a checkpoint, which may lie behind an absolute link. It opens the end of such a route with
+// OpenFile, so a link that the task changes meanwhile cannot lead out.
 func (w *Workspace) OpenCovered(name string) (*os.File, error) {
 	file, err := w.OpenFile(name)
 	if err == nil || !w.keepsAbsoluteLinks() {

@@ -38,7 +38,8 @@ func exactSum(spec task.Spec) [sha256.Size]byte {
 	return spec.Sum()
 }
 
-// exactStageSum is exactSum for a stage. Its variables and files are compared with those of the whole job.
+// exactStageSum returns a hash of those inputs of a stage that every version stores alike. Its variables and files are compared with those
+// of the whole job.
 func exactStageSum(st task.StageSpec) [sha256.Size]byte {
 	st.Env = nil
 	st.Files = nil

@@ -91,7 +91,7 @@ func explainDenied(err error) error {
 	return err
 }
 
-// Files is Find without the list of what is left out.
+// Files returns the regular files that match a pattern, without the list of what is left out.
 func Files(fsys fs.FS, pattern string, visited *int) ([]string, error) {
 	found, err := Find(fsys, pattern, visited)
 	return found.Files, err

@@ -62,7 +62,8 @@ func (l *List) nameColumns(header row, filled []bool) (kept []int, err error) {
 	return kept, nil
 }
 
-// numberColumns is nameColumns for a table without a header. All columns count, so that each has the number that a person counts.
+// numberColumns names the columns of a table without a header 1, 2, 3 and so on, and returns their places. All columns count, so that each
+// has the number that a person counts.
 func (l *List) numberColumns(first row) (kept []int, err error) {
 	if len(first.cells) > task.MaxColumns {
 		return nil, tooWide(first)

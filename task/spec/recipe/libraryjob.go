@@ -89,7 +89,8 @@ func OutputOf(spec *task.Spec) string {
 // release with a new parameter must not convert a library again.
 func (l *Library) Look() string { return LookOf(valuesOf(l.one)) }
 
-// LookOfJob is Library.Look for any job, and reports whether that converts videos with this recipe.
+// LookOfJob returns the values that decide what the videos of a job look like. isVideo is false if the job does not convert videos with
+// this recipe.
 func LookOfJob(spec *task.Spec) (look string, isVideo bool) {
 	if !callsVideo(spec) {
 		return "", false
@@ -105,7 +106,7 @@ func valuesOf(spec *task.Spec) map[string]string {
 	return values
 }
 
-// LookOf is Library.Look for the values of some parameters. The others have their defaults.
+// LookOf returns, as one text, those of some parameter values that change what a video looks like and differ from their defaults.
 func LookOf(values map[string]string) string {
 	text, _ := Text(VideoName)
 	var changed []string

@@ -29,7 +29,7 @@ func ForPasting(line string) string {
 	return paste.Words(words...)
 }
 
-// AsTyped is like ForPasting, but keeps the quotes of the line where this machine's shell reads them as sh does.
+// AsTyped returns a stored line as a marked command. It keeps the quotes of the line where this machine's shell reads them as sh does.
 func AsTyped(line string) string {
 	if paste.Here() == paste.PowerShell {
 		return ForPasting(line)

@@ -135,7 +135,8 @@ func (x *extras) plainForm(except string, files []syncer.File) (string, error) {
 	return syncer.Digest(fmt.Sprint(sums)), nil
 }
 
-// sharedPlainForm is plainForm for a long list that has none of its items.
+// sharedPlainForm returns the digest of the checksums in a long list that has none of its items. That is the same for all items, so it is
+// computed once.
 func (x *extras) sharedPlainForm(item string, files []syncer.File) (extra string, err error) {
 	extra = x.plain[&files[0]]
 	if extra == "" {

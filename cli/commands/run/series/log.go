@@ -36,7 +36,8 @@ func (s Streams) isLog(path string) bool {
 	return err == nil && s.takesOutput(info)
 }
 
-// lineWork is Work for the outline. Versions up to 0.9.0 have recorded the content of the log, which holds until the log changes.
+// lineWork returns the digest of the work of the whole line. Versions up to 0.9.0 have recorded the content of the log, which holds until
+// the log changes.
 func (s *Series) lineWork(ctx context.Context, f *syncer.Folder) (string, error) {
 	s.countsLog = false
 	work, err := s.Work(ctx, f, s.Outline)

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// rowLine is Line for rows.
+// rowLine describes a line over rows to package syncer: its items, their results and the work.
 func (s *Series) rowLine(ctx context.Context, f *syncer.Folder) (line syncer.Line, err error) {
 	s.Rows.command, err = s.rowWork(ctx, f, s.withoutFolderNames(), "")
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Series) rowLine(ctx context.Context, f *syncer.Folder) (line syncer.Lin
 	return line, err
 }
 
-// rowWork is WorkOf for rows. inputs stands for the files of the job.
+// rowWork returns the digest of the work of a line over rows: its command and its shared inputs. inputs stands for the files of the job.
 func (s *Series) rowWork(ctx context.Context, f *syncer.Folder, spec *task.Spec, inputs string) (string, error) {
 	bare, st := *spec, spec.Stages[0]
 	bare.Files, st.Files = nil, nil

@@ -156,7 +156,7 @@ func (s *Series) Line(ctx context.Context, f *syncer.Folder) (syncer.Line, error
 	return line, nil
 }
 
-// fileLine is Line for files.
+// fileLine describes a line over files to package syncer: its items, their results and the work.
 func (s *Series) fileLine(ctx context.Context, f *syncer.Folder) (line syncer.Line, err error) {
 	item := func(name string) syncer.Item { return syncer.Item{Name: name, Path: s.PathOf(name)} }
 	line.Items = task.Map(s.Files, item)
