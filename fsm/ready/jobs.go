@@ -123,9 +123,6 @@ func (r Row) IsEmpty() bool { return len(r.rest) == 0 }
 // First returns the sequence number of the oldest job.
 func (r Row) First() int { return int(r.rest[0]) }
 
-// OnlyFirst returns a row with the first job alone.
-func (r Row) OnlyFirst() Row { return Row{r.rest[:1]} }
-
 // Rest returns the row without its first job.
 func (r Row) Rest() Row { return Row{r.rest[1:]}.skipDeleted() }
 

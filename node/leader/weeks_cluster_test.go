@@ -21,6 +21,12 @@ import (
 // simTick is the step of virtual time. The cluster clock, which times leases and retries, gains only fsm.MaxElapsed in each.
 const simTick = 10 * time.Minute
 
+// Each machine has this size, and offers four fifths of it.
+const (
+	simCores    = 8
+	simMemoryMB = 16 << 10
+)
+
 // steppedClock moves only when the test moves it. It has no timers.
 type steppedClock struct {
 	task.Clock
@@ -64,7 +70,7 @@ func newSimCluster(t testing.TB, sizes []machineSize) *simCluster {
 	c.elect("a")
 	for i, size := range sizes {
 		name := string(rune('a' + i))
-		m := &simMachine{info: task.NodeInfo{ID: task.NodeID(name), Name: name, Slots: size.slots, CPUs: 8, MemoryMB: 16 << 10, Level: fsm.Level}}
+		m := &simMachine{info: task.NodeInfo{ID: task.NodeID(name), Name: name, Slots: size.slots, CPUs: simCores, MemoryMB: simMemoryMB, Level: fsm.Level}}
 		for k := range size.gpus {
 			m.info.GPUs = append(m.info.GPUs, task.GPU{Index: k, Vendor: task.GPUNvidia, ID: strconv.Itoa(k), MemoryMB: 8 << 10})
 		}
@@ -90,6 +96,7 @@ func (c *simCluster) Commit(_ context.Context, data []byte) ([]fsm.Result, error
 	}
 	before := c.oracle.beforeEntry(entry)
 	results, _ := c.state.ApplyEntry(c.state.Index+1, entry)
+	c.oracle.turns.noteEnds(before, c.state.Clock)
 	for i, command := range entry.Commands {
 		if _, isGrant := command.(*fsm.Grant); isGrant {
 			c.oracle.noteGrants(before, results[i].Fences)
@@ -106,6 +113,7 @@ func (c *simCluster) elect(id task.NodeID) {
 	c.term = newTerm(Config{Self: id, Log: c, Clock: &c.clock, Slog: slog.New(slog.DiscardHandler),
 		Clocks: func() []time.Time { return nil }, Committed: func(time.Duration) {}}, c.terms)
 	c.oracle.forgetTurns()
+	c.term.memory.Watch = c.oracle.watch
 	for _, m := range c.machines {
 		m.poll = nil
 	}

@@ -15,8 +15,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// Scripts rely on the order in which one person's tasks of one priority start, and on the order in a lock. The golden files have the
-// order from before people took turns, so a difference is a breaking change.
+// Scripts rely on the order in which one person's tasks of one priority start, and on the order in a lock. A difference from the golden
+// files is a breaking change.
 func TestOrderOfStartsStays(t *testing.T) {
 	anna := threePeople[:1]
 	usual := []int{50}

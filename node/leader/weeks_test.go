@@ -23,6 +23,10 @@ func TestBusyWeeksRunTheRightJobNext(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed, " with GPUs"), func(t *testing.T) {
 			playWeek(t, seed, singleTask, singleTask, taskList, pipeline, training, backup).report(t)
 		})
+		t.Run(fmt.Sprint("seed=", seed, " with memory and named machines"), func(t *testing.T) {
+			named := onOneMachine(machinesOfWeek(seed))
+			playWeek(t, seed, singleTask, singleTask, taskList, pipeline, training, backup, hungry, hungry, named, named, onAllCores).report(t)
+		})
 	}
 }
 
@@ -34,10 +38,14 @@ func (o *oracle) report(t *testing.T) {
 	}
 }
 
+func machinesOfWeek(seed uint64) []machineSize {
+	return [][]machineSize{fourMachines, oneMachine, fourMachines, oneSlot}[seed%4]
+}
+
 func playWeek(t *testing.T, seed uint64, shapes ...jobShape) *oracle {
 	const day = 24 * time.Hour
 	r := rand.New(rand.NewPCG(seed, 0))
-	sizes := [][]machineSize{fourMachines, oneMachine, fourMachines, oneSlot}[seed%4]
+	sizes := machinesOfWeek(seed)
 	c := newSimCluster(t, sizes)
 	mix := jobMix{threePeople, []int{0, 50, 50, 50, 50, 60, 100}, mixedQueues, shapes}
 	slots := 0

@@ -57,6 +57,35 @@ func training(r *rand.Rand) []task.StageSpec {
 	return []task.StageSpec{simStage("load", 1), train, eval}
 }
 
+// hungry needs memory in one of its stages.
+func hungry(r *rand.Rand) []task.StageSpec {
+	stages := drawOne(r, []jobShape{singleTask, taskList, pipeline, backup})(r)
+	stages[r.IntN(len(stages))].Resources.MemoryMB = drawOne(r, []int{1 << 10, 5 << 10, 9 << 10, 12 << 10})
+	return stages
+}
+
+func onAllCores(*rand.Rand) []task.StageSpec {
+	stage := simStage("main", 1)
+	stage.Resources.MilliCPU = simCores * 1000
+	return []task.StageSpec{stage}
+}
+
+// onOneMachine returns the shape of a job that names one of some machines.
+func onOneMachine(sizes []machineSize) jobShape {
+	return func(r *rand.Rand) []task.StageSpec {
+		at := r.IntN(len(sizes))
+		shapes := []jobShape{singleTask, singleTask, hungry}
+		if sizes[at].gpus > 0 {
+			shapes = append(shapes, training)
+		}
+		stages := drawOne(r, shapes)(r)
+		for i := range stages {
+			stages[i].Require = []task.Requirement{{Label: "node", Op: task.OpEqual, Values: []string{string(rune('a' + at))}}}
+		}
+		return stages
+	}
+}
+
 func backup(*rand.Rand) []task.StageSpec {
 	start := simStage("start", 1, "copy")
 	start.When = task.WhenAlways

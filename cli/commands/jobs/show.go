@@ -312,6 +312,10 @@ func whyAnswer(ctx context.Context, c *command.Call, job *apitype.JobView, ref t
 		cluster := cmp.Or(c.API.Status(ctx), &apitype.ClusterView{})
 		reasons = roster.Reasons(reasons, len(cluster.Nodes))
 	}
+	reasons, moreSlots := plainReasonFirst(reasons)
+	if moreSlots != "" {
+		a.Foot = append(a.Foot, moreSlots)
+	}
 	for _, w := range reasons {
 		a.Add(w.Why, w.Stage+screen.Optional("/%s", w.Shards), cmp.Or(w.Node, "-"), explanation(c, w.Why), explanation(c, w.Fix),
 			follow.SomeOf(task.Map(w.Items[:min(len(w.Items), 1)], follow.ShortItem), w.ItemCount))

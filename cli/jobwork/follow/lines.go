@@ -262,6 +262,9 @@ func (w *waits) update(j *apitype.JobView, now time.Duration) string {
 		return ""
 	}
 	w.said[j.ID] = saidLine{text: reason, at: now}
+	if strings.HasPrefix(j.Note, "waiting for ") {
+		return j.Note
+	}
 	return "waits: " + j.Note
 }
 

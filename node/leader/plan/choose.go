@@ -155,7 +155,7 @@ func (c *cursor) goesBySpeed() bool {
 	return c.queue.leavesChoice()
 }
 
-// leavesChoice reports whether the queue's strategy neither ties shards to machines nor lets the machines take turns.
+// leavesChoice reports whether the queue's strategy neither ties shards to machines nor rotates through the machines.
 func (q *queue) leavesChoice() bool { return !q.Balance.Fixed() && q.Balance != task.BalanceRoundRobin }
 
 // machinesAreAlike reports whether all machines have about the same speed, and no transfer is known to take time.

@@ -73,12 +73,22 @@ func (p *placer) floorAfter(j *fsm.Job, ends *jobEnds) rank {
 
 // queueWaitsAbove reports whether a job's queue is full, with the grants of this call, while work above a rank waits in it.
 func (p *placer) queueWaitsAbove(j *fsm.Job, r rank) bool {
-	q := p.begin(j).queue
+	q := p.queueOf(j)
 	if q.Paused || q.room > 0 {
 		return false
 	}
 	hasCleanup := slices.ContainsFunc(p.cleanups, func(other *fsm.Job) bool { return other.Queue() == q.Name })
 	return hasCleanup || rank(q.TopPriority(task.MaxPriority)) > r
+}
+
+// mayFreeRoomAbove reports whether a task has booked CPUs, memory or disk while work above a rank waits. That work may need them, and they are
+// free only after the entry.
+func (p *placer) mayFreeRoomAbove(l *fsm.Lease, r rank) bool {
+	return p.isBig(l) && (len(p.cleanups) > 0 || rank(p.topPriority(task.MaxPriority)) > r)
+}
+
+func (v *View) isBig(l *fsm.Lease) bool {
+	return !v.State.Jobs.BySeq(l.Seq).Spec.Stages[l.Ref.Stage].Resources.Ordinary()
 }
 
 // mayRelease reports whether a shard of a cleanup may become ready through these ends.
@@ -110,7 +120,7 @@ func (e *jobEnds) leavesUnfinished(j *fsm.Job, stage int) bool {
 func (p *placer) descendTo(r rank) {
 	onOffer := p.endings[:0]
 	for _, e := range p.endings {
-		if e.floor <= r && !p.queueWaitsAbove(p.State.Jobs.BySeq(e.lease.Seq), r) {
+		if e.floor <= r && !p.queueWaitsAbove(p.State.Jobs.BySeq(e.lease.Seq), r) && !p.mayFreeRoomAbove(e.lease, r) {
 			onOffer = append(onOffer, e)
 			continue
 		}
@@ -121,7 +131,7 @@ func (p *placer) descendTo(r rank) {
 	p.endings = onOffer
 }
 
-// withhold keeps the slot and the GPUs of an ending task, and its place in a queue with a limit per machine, for the next call of Place.
+// withhold keeps the slot and the GPUs of an ending task, and its vacancy in a queue with a limit per machine, for the next call of Place.
 func (m *member) withhold(l *fsm.Lease) {
 	s := m.view.State
 	j := s.Jobs.BySeq(l.Seq)
@@ -131,7 +141,7 @@ func (m *member) withhold(l *fsm.Lease) {
 	gpus := j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs()
 	// A task that waits for those may have the first claim on another slot. A machine that has got a task goes on, or a stream of very short
 	// tasks would keep its other slots empty.
-	holdsMoreThanSlot := len(gpus) > 0 || q.PerMachine > 0
+	holdsMoreThanSlot := len(gpus) > 0 || q.PerMachine > 0 || m.view.isBig(l)
 	if holdsMoreThanSlot && len(m.granted) == 0 {
 		m.withheld += m.free
 		m.free = 0

@@ -31,7 +31,7 @@ func newOfficeWithGPUs(t *testing.T, gpus int, slots ...int) *office {
 	var machines []task.NodeInfo
 	for i, n := range slots {
 		name := fmt.Sprint("n", i)
-		machines = append(machines, task.NodeInfo{ID: task.NodeID(name), Name: name, Slots: n, CPUs: 2 * n, Level: fsm.Level,
+		machines = append(machines, task.NodeInfo{ID: task.NodeID(name), Name: name, Slots: n, CPUs: 2 * n, MemoryMB: 80 << 10, Level: fsm.Level,
 			Labels: []task.KV{{Name: name, Value: "yes"}}, GPUs: cards})
 	}
 	return &office{shop: &shop{newBoard(t, machines...), plan.NewMemory()}}

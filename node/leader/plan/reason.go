@@ -34,7 +34,7 @@ const (
 	KindResources     Kind = "resources"   // the machine has too little free CPU, memory or disk space
 	KindGPUBusy       Kind = "gpu_busy"    // the machine's GPUs have too little room left
 	KindGPUKept       Kind = "gpu_kept"    // the room on the machine's GPUs is kept for a job that goes first
-	KindKept          Kind = "kept"        // other room on the machine, or the last place in the queue, is kept for a job that goes first
+	KindKept          Kind = "kept"        // other room on the machine, or the last vacancy of the queue, is kept for a job that goes first
 	KindPerMachine    Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindStageLimit    Kind = "stage_limit" // the same for the stage's per_machine
 	KindShare         Kind = "share"       // the job's schedule holds its whole share of the machine

@@ -39,7 +39,7 @@ type claim struct {
 	big       int // number of attempts that need more than the default resources
 	noSlot    bool
 	statesCPU bool    // true if the job file sets resources.cpu
-	limits    *limits // nil if the attempt needs no GPU, its queue has no limit per machine, and it is behind nobody in the line
+	limits    *limits // nil if the attempt needs no GPU, its queue has no limit per machine, and no hold binds it
 
 	mayTakeAllCores bool // no machine offers the CPUs that it asks for (allcores.go)
 }

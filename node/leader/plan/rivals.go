@@ -17,6 +17,8 @@ const (
 	ByCleanup     Precedence = iota // it is a cleanup with undoes
 	ByPriority                      // its priority is higher
 	ByFewerTasks                    // it runs fewer tasks
+	BySize                          // it needs more than a slot
+	ByLongerWait                    // the stage has run or opened more recently
 	ByLock                          // it is older, and in the same lock
 	ByAge                           // it is older
 	ByTakingTurns                   // it is another person's, so at most one of its jobs goes first each time
@@ -29,111 +31,122 @@ type Rivals struct {
 	Person task.Person
 	First  *fsm.Job // the one with the highest priority, and then the oldest
 	Jobs   int
+	// Ahead is how many of the jobs start first if nothing changes. It is less than Jobs only for people who take turns.
+	Ahead int
 }
 
 // maxRivals is how many waiting jobs RivalsOf looks at.
 const maxRivals = 20_000
 
 // RivalsOf returns the work that waits for the same machines or the same queue as a stage, and is ahead of it. isCut means that there may be more.
-func RivalsOf(v *View, j *fsm.Job, stage int) (all []Rivals, isCut bool) {
-	p := newPlacer(v)
-	others, isCut := waitingOrBegun(p.State)
-	for _, other := range others {
+func (o *Outlook) RivalsOf(j *fsm.Job, stage int) (all []Rivals, isCut bool) {
+	p := o.p
+	if o.waiting == nil {
+		o.listWaiting()
+	}
+	own := p.cursorAt(j, stage)
+	own.place = p.placeOf(own)
+	ownTurns := 0 // how many jobs of the same person take a turn first
+	for rest := o.waiting; len(rest) > 0; {
+		first := rest[0]
 		why := notAhead
-		for i := range other.Stages {
-			if other != j && p.competes(other, i, j, stage) {
-				why = min(why, p.precedence(other, i, j, stage))
+		for ; len(rest) > 0 && rest[0].job == first.job; rest = rest[1:] {
+			if first.job != j && competes(rest[0], own) {
+				why = min(why, precedence(rest[0], own))
 			}
 		}
 		if why == notAhead {
 			continue
 		}
-		at := slices.IndexFunc(all, func(r Rivals) bool { return r.Precedence == why && r.Person == other.Person() })
+		at := slices.IndexFunc(all, func(r Rivals) bool { return r.Precedence == why && r.Person == first.job.Person() })
 		if at < 0 {
 			at = len(all)
-			all = append(all, Rivals{Precedence: why, Person: other.Person(), First: other})
+			all = append(all, Rivals{Precedence: why, Person: first.job.Person(), First: first.job})
 		}
 		all[at].Jobs++
+		if why != ByTakingTurns || all[at].Jobs == 1 && p.goesBefore(first, own) {
+			all[at].Ahead++
+		}
+		if why > ByPriority && first.job.Person() == j.Person() {
+			ownTurns++
+		}
+	}
+	for i, r := range all {
+		all[i].Ahead = min(r.Ahead+ownTurns, r.Jobs)
 	}
 	slices.SortStableFunc(all, func(a, b Rivals) int { return int(a.Precedence) - int(b.Precedence) })
-	return all, isCut
+	return all, o.isCut
 }
 
-// waitingOrBegun returns the jobs that may want a slot soon, by priority and age. isCut means that there are more.
-func waitingOrBegun(s *fsm.State) (jobs []*fsm.Job, isCut bool) {
-	for _, each := range []iter.Seq[*fsm.Job]{s.EachBegun, s.EachWaiting} {
+// listWaiting finds the stages that may want a slot soon, by priority and age.
+func (o *Outlook) listWaiting() {
+	var jobs []*fsm.Job
+	for _, each := range []iter.Seq[*fsm.Job]{o.p.State.EachBegun, o.p.State.EachWaiting} {
 		for j := range each {
 			if len(jobs) == maxRivals {
-				isCut = true
+				o.isCut = true
 				break
 			}
 			jobs = append(jobs, j)
 		}
 	}
 	slices.SortFunc(jobs, func(a, b *fsm.Job) int { return cmp.Or(b.Priority-a.Priority, a.Seq-b.Seq) })
-	return slices.Compact(jobs), isCut
-}
-
-// competes reports whether a stage of another job wants the room that a stage of j needs. Work of a higher priority keeps its slot, so it
-// counts even before it is ready.
-func (p *placer) competes(other *fsm.Job, otherStage int, j *fsm.Job, stage int) bool {
-	st := &other.Stages[otherStage]
-	sharesQueue := other.Queue() == j.Queue()
-	isReady := other.Grantable(otherStage) > 0 && (sharesQueue || p.State.Queues.Get(other.Queue()).Room() > 0)
-	hasWorkLeft := st.State == task.StageWaiting && !other.IsCleanup(otherStage) || st.State == task.StageOpen && other.NextReady(otherStage, 0) >= 0
-	isUrgent := other.Priority > j.Priority && hasWorkLeft
-	spec, otherSpec := &j.Spec.Stages[stage], &other.Spec.Stages[otherStage]
-	if !isReady && !isUrgent || spec.Resources.NoSlot || otherSpec.Resources.NoSlot {
-		return false
-	}
-	machines := p.wantedMachines(other, otherStage)
-	if p.State.Queues.Get(j.Queue()).Room() == 0 {
-		return sharesQueue && len(machines) > 0
-	}
-	waitsForGPU := roomKindOf(otherSpec) == aGPU && roomKindOf(spec) != aGPU
-	mustLeaveRoom := asksForRoom(spec) && !asksForRoom(otherSpec) && p.rankOf(other, otherStage) == p.rankOf(j, stage)
-	own := p.wantedMachines(j, stage)
-	isContested := func(m *member) bool {
-		isHeldUp := waitsForGPU && m.info.Slots > 1 && m.choose(otherSpec.Resources, nil).missing > 0
-		return slices.Contains(own, m) && !isHeldUp
-	}
-	return !mustLeaveRoom && slices.ContainsFunc(machines, isContested)
-}
-
-// wantedMachines returns the available machines on which a stage may start a shard.
-func (p *placer) wantedMachines(j *fsm.Job, stage int) (machines []*member) {
-	pins := j.Stages[stage].Pins
-	for _, m := range p.fitOf(j.Queue(), &j.Spec.Stages[stage]).candidates {
-		own := slices.Index(pins, m.id)
-		hasOwnShard := own >= 0 && j.NextReady(stage, own) == own
-		if len(pins) == 0 || hasOwnShard {
-			machines = append(machines, m.member)
+	o.waiting = []*cursor{}
+	for _, j := range slices.Compact(jobs) {
+		for i := range j.Stages {
+			state := j.Stages[i].State
+			hasWorkLeft := state == task.StageWaiting && !j.IsCleanup(i) || state == task.StageOpen && j.NextReady(i, 0) >= 0
+			if hasWorkLeft && !j.Spec.Stages[i].Resources.NoSlot {
+				c := o.p.cursorAt(j, i)
+				c.place = o.p.placeOf(c)
+				o.waiting = append(o.waiting, c)
+			}
 		}
 	}
-	return machines
 }
 
-func (p *placer) precedence(other *fsm.Job, otherStage int, j *fsm.Job, stage int) Precedence {
-	own, theirs := p.rankOf(j, stage), p.rankOf(other, otherStage)
-	sharesLock := other.Queue() == j.Queue() && p.State.Queues.Get(j.Queue()).IsLock()
-	isOlder := other.Seq < j.Seq
-	switch {
-	case theirs < own:
-		return notAhead
-	case theirs > own && theirs == cleanupRank:
-		return ByCleanup
-	case theirs > own:
-		return ByPriority
-	case sharesLock && isOlder:
-		return ByLock
-	case sharesLock, other.Active() > j.Active():
-		return notAhead
-	case other.Active() < j.Active():
-		return ByFewerTasks
-	case j.Active() == 0 && other.Person() != j.Person() && own != cleanupRank:
-		return ByTakingTurns
-	case isOlder:
-		return ByAge
+// competes reports whether the stage of another job wants the room that a stage needs. Work of a higher priority keeps its slot, so it
+// counts even before it is ready.
+func competes(other, own *cursor) bool {
+	sharesQueue := other.queue == own.queue
+	isReady := other.left > 0 && (sharesQueue || other.queue.room > 0)
+	isUrgent := other.job.Priority > own.job.Priority
+	if !isReady && !isUrgent || own.spec().Resources.NoSlot {
+		return false
 	}
-	return notAhead
+	waitsForGPU := roomKindOf(other.spec()) == aGPU && roomKindOf(own.spec()) != aGPU
+	return slices.ContainsFunc(other.asks.candidates, func(m candidate) bool {
+		if own.queue.room == 0 {
+			return sharesQueue && other.wants(m)
+		}
+		isHeldUp := waitsForGPU && m.info.Slots > 1 && m.choose(other.spec().Resources, nil).missing > 0
+		return !isHeldUp && other.wants(m) && own.asks.has(m.member) && own.wants(m)
+	})
+}
+
+// wants reports whether a stage may start a shard on one of its machines. A broadcast that has not opened may want all.
+func (c *cursor) wants(m candidate) bool {
+	return len(c.job.Stages[c.stage].Pins) == 0 || c.hasShardFor(m.id)
+}
+
+// precedence returns the first rule of the order that puts another stage ahead of a stage.
+func precedence(other, own *cursor) Precedence {
+	sharesLock := other.queue == own.queue && own.queue.IsLock()
+	takesTurns := other.job.Person() != own.job.Person() && !sharesLock && own.rank != cleanupRank
+	difference, by := other.place.compare(&own.place)
+	switch {
+	case other.rank < own.rank:
+		return notAhead
+	case other.rank > own.rank && other.rank == cleanupRank:
+		return ByCleanup
+	case other.rank > own.rank:
+		return ByPriority
+	case takesTurns && other.place.running+own.place.running == 0:
+		return ByTakingTurns
+	case difference > 0:
+		return notAhead
+	case sharesLock && by == ByAge:
+		return ByLock
+	}
+	return by
 }

@@ -60,43 +60,43 @@ func (m *member) hasItsShare(h holder) bool {
 		return m.hasItsSlotlessShare(h, held, overlaps)
 	}
 	free := m.info.Slots - m.held // slots are few, so one run may use them all
-	return overlaps && free <= m.info.Slots/2 && m.hasRivalsWithoutTask(h, max(free, 1))
+	return overlaps && free <= m.info.Slots/2 && m.hasCompetitorsWithoutTask(h, max(free, 1))
 }
 
 // hasItsSlotlessShare is hasItsShare for tasks without a slot. held is how many of them the schedule has on the machine.
 //
-// A single run leaves keptSlotless places to its rivals (isRival), in equal parts, even if they run nothing yet. Runs that overlap may hang,
-// so they leave those places free even without a rival: a schedule may be resumed or added later. With a rival, they also take no more of the
-// other places than they leave free.
+// A single run leaves room for keptSlotless tasks to its competitors (isCompetitor), in equal parts, even if they run nothing yet. Runs that overlap may hang,
+// so they leave that room free even without a competitor: a schedule may be resumed or added later. With a competitor, they also take no more of the
+// other room than they leave free.
 func (m *member) hasItsSlotlessShare(h holder, held int, overlaps bool) bool {
 	free := task.MaxSlotless - keptSlotless - m.slotless
 	switch {
 	case held == 0:
 		return false
 	case overlaps:
-		return free <= 0 || held >= free && m.rivalsOf(h) > 0
+		return free <= 0 || held >= free && m.competitorsOf(h) > 0
 	case free > 0:
 		return false
 	}
-	rivals := m.rivalsOf(h)
-	return rivals > 0 && held >= keptSlotless/rivals
+	competitors := m.competitorsOf(h)
+	return competitors > 0 && held >= keptSlotless/competitors
 }
 
-// rivalsOf counts the rivals of a holder.
-func (m *member) rivalsOf(h holder) (n int) {
+// competitorsOf counts the competitors of a holder.
+func (m *member) competitorsOf(h holder) (n int) {
 	for _, sc := range m.view.State.Schedules.All() {
-		if m.isRival(sc, h) {
+		if m.isCompetitor(sc, h) {
 			n++
 		}
 	}
 	return n
 }
 
-// hasRivalsWithoutTask reports whether at least n rivals of a holder have no task of its kind on the machine.
-func (m *member) hasRivalsWithoutTask(h holder, n int) bool {
+// hasCompetitorsWithoutTask reports whether at least n competitors of a holder have no task of its kind on the machine.
+func (m *member) hasCompetitorsWithoutTask(h holder, n int) bool {
 	for _, sc := range m.view.State.Schedules.All() {
 		holdsNone := m.tasksOf(holder{schedule: sc.Name, noSlot: h.noSlot}) == 0
-		if holdsNone && m.isRival(sc, h) {
+		if holdsNone && m.isCompetitor(sc, h) {
 			n--
 		}
 		if n == 0 {
@@ -106,8 +106,8 @@ func (m *member) hasRivalsWithoutTask(h holder, n int) bool {
 	return false
 }
 
-// isRival reports whether another schedule competes with a holder: it is not paused, and may need a task of the same kind on the machine.
-func (m *member) isRival(sc *fsm.Schedule, h holder) bool {
+// isCompetitor reports whether another schedule competes with a holder: it is not paused, and may need a task of the same kind on the machine.
+func (m *member) isCompetitor(sc *fsm.Schedule, h holder) bool {
 	return sc.Name != h.schedule && !sc.Paused && m.mayRunHere(&sc.Spec.Spec, h.noSlot)
 }
 

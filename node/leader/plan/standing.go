@@ -95,7 +95,7 @@ func (s standing) canWork(m *member) bool {
 
 // setupHasFailed reports whether a failure of the setup script keeps the machine from the stage, so that the script does not run again for
 // each shard. A machine that has used up its tries gets another only if the script works elsewhere. Otherwise machines on which it fails
-// slowly could take turns for ever.
+// slowly could alternate for ever.
 func (s standing) setupHasFailed() bool {
 	waitsForRetry := s.setup != nil && s.setup.Due > s.Now
 	return waitsForRetry || s.setupIsSpent() && !s.job.Stages[s.stage].SetupWorks()

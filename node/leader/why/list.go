@@ -17,7 +17,7 @@ import (
 const (
 	MaxReasons = 100    // the most distinct reasons in a list; the rest are grouped as "further reasons"
 	maxScanned = 20_000 // the most shards that are explained individually
-	maxAsked   = 500    // the most calls of plan.Explain for one job
+	maxAsked   = 500    // the most calls of Outlook.Explain for one job
 )
 
 // list collects the reasons why shards do not run. It groups shards that have the same reason.
@@ -25,7 +25,7 @@ type list struct {
 	items   []*item
 	at      map[key]*item
 	scanned int
-	asked   int // number of calls of plan.Explain so far
+	asked   int // number of calls of Outlook.Explain so far
 }
 
 type key struct{ stage, node, why string }

@@ -27,6 +27,8 @@ type machine struct {
 	fix    string   // what the user can do about the reason, often a command
 	remedy remedy   // what kind of fix it is, if the machine lacks a label
 	nearly []string // the machine's labels that nearly match a requirement: "has gpu=yes"
+
+	isFullOfSchedule bool // why names the schedule that holds the most slots
 }
 
 // remedy says how a user can make a machine meet a requirement.
@@ -214,6 +216,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
 		m.why, m.fix = explainFull(r, spec, m.name)
+		m.isFullOfSchedule = r.Share.Schedule != ""
 	case plan.KindShare:
 		m.why, m.fix = explainShare(r)
 	}

@@ -20,7 +20,62 @@ func (m machine) isBusy() bool {
 	return slices.Contains([]plan.Kind{plan.KindFull, plan.KindResources, plan.KindGPUBusy, plan.KindGPUKept, plan.KindKept, plan.KindPerMachine}, m.kind)
 }
 
-// listRivals adds the work that is ahead of the stage's next shard.
+// awaitedRoom gives the plain reason why a shard waits for busy machines.
+func awaitedRoom(a *answer) string {
+	onlyLacks := func(kinds ...plan.Kind) bool {
+		return !slices.ContainsFunc(a.machines, func(m machine) bool { return m.isBusy() && !slices.Contains(kinds, m.kind) })
+	}
+	switch {
+	case onlyLacks(plan.KindFull):
+		return forSlot
+	case onlyLacks(plan.KindFull, plan.KindGPUBusy, plan.KindGPUKept):
+		return "waiting for a GPU"
+	}
+	return "waiting for room"
+}
+
+const forSlot = "waiting for a free slot"
+
+// sayBusy says in one sentence why a shard waits for busy machines. It names them unless they are simply full.
+func (s *Stage) sayBusy(a *answer) string {
+	room := awaitedRoom(a)
+	namesSchedule := slices.ContainsFunc(a.machines, func(m machine) bool { return m.isFullOfSchedule })
+	if room != forSlot || namesSchedule || s.spec.Resources.NoSlot {
+		return room + ": " + obstacles(a.machines, s.spec)
+	}
+	return room + s.jobsAhead()
+}
+
+// maxCompared bounds the work of jobsAhead in one API response. The notes of further jobs have no count.
+const maxCompared = 50_000
+
+// jobsAhead returns a clause such as "; 3 jobs are ahead", or "".
+func (s *Stage) jobsAhead() string {
+	if s.ahead == nil {
+		s.ahead = new("")
+		if s.compared < maxCompared {
+			s.compared += s.Jobs.Live()
+			*s.ahead = sayAhead(s.order().RivalsOf(s.job, s.index))
+		}
+	}
+	return *s.ahead
+}
+
+func sayAhead(all []plan.Rivals, isCut bool) string {
+	ahead := 0
+	for _, r := range all {
+		ahead += r.Ahead
+	}
+	switch {
+	case ahead == 0:
+		return ""
+	case isCut:
+		return "; at least " + wording.Plural(ahead, "job is ahead", "jobs are ahead")
+	}
+	return "; " + wording.Plural(ahead, "job is ahead", "jobs are ahead")
+}
+
+// listRivals adds the plain reason, and the work that is ahead of the stage's next shard.
 func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
 	k := s.job.NextReady(s.index, 0)
 	for k >= 0 && !chosen(s.index, k) {
@@ -35,7 +90,10 @@ func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
 	if !waitsForQueue && !waitsForMachine {
 		return
 	}
-	all, isCut := plan.RivalsOf(s.plan, s.job, s.index)
+	all, isCut := s.order().RivalsOf(s.job, s.index)
+	if waitsForMachine {
+		l.add(s.spec.Name, "", -1, awaitedRoom(a)+sayAhead(all, isCut), "")
+	}
 	if len(all) == 0 && !isCut && s.job.Active() == 0 {
 		s.listHolders(l, a)
 	}
@@ -43,7 +101,7 @@ func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
 	further := 0
 	for i, r := range all {
 		if i < maxRivalRows {
-			l.add(s.spec.Name, "", -1, sayRivals(r, isCut), fix)
+			l.add(s.spec.Name, "", -1, sayRivals(r, s.job.Person(), isCut), fix)
 		} else {
 			further += r.Jobs
 		}
@@ -100,7 +158,7 @@ func (s *Stage) wouldBreakIntoLock() bool {
 	return false
 }
 
-func sayRivals(r plan.Rivals, isCut bool) string {
+func sayRivals(r plan.Rivals, asker task.Person, isCut bool) string {
 	first := fmt.Sprintf("%s (%s)", r.First.ID, r.First.Spec.Name)
 	jobs := fmt.Sprintf("job %s of %s", first, sayPerson(r.Person))
 	if r.Jobs > 1 {
@@ -115,13 +173,29 @@ func sayRivals(r plan.Rivals, isCut bool) string {
 	case plan.ByPriority:
 		return fmt.Sprintf("comes after %s, with priority %d", jobs, r.First.Priority)
 	case plan.ByFewerTasks:
-		return "comes after " + jobs + ", because it runs more tasks already"
+		return sayFewerTasks(r, asker, jobs)
+	case plan.BySize:
+		return "comes after " + jobs + ", because large tasks go first"
+	case plan.ByLongerWait:
+		return "comes after " + jobs + ", because the longer wait goes first"
 	case plan.ByLock:
 		return fmt.Sprintf("comes after %s, because queue %s keeps its order", jobs, r.First.Queue())
 	case plan.ByAge:
 		return "comes after " + jobs + ", because older jobs go first"
 	}
 	return "takes turns with " + jobs
+}
+
+// sayFewerTasks names a single job by its name alone, and its person only if that is a colleague.
+func sayFewerTasks(r plan.Rivals, asker task.Person, jobs string) string {
+	if r.Jobs > 1 {
+		return jobs + ", go first, because they run fewer tasks"
+	}
+	name := r.First.Spec.Name
+	if r.Person != asker {
+		name += " of " + sayPerson(r.Person)
+	}
+	return name + " goes first, because it runs fewer tasks"
 }
 
 func sayPerson(p task.Person) string {

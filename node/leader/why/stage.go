@@ -23,6 +23,7 @@ type Stage struct {
 	spec  *task.StageSpec
 
 	shared *answer // cached explanation that applies to most waiting shards of the stage
+	ahead  *string // cached result of jobsAhead
 }
 
 // Stage returns the explainer for the shards of one stage of a job.
@@ -69,7 +70,7 @@ func (s *Stage) ask(k int) *answer {
 		return s.shared
 	}
 	a := &answer{}
-	reasons := plan.Explain(s.plan, s.job.ID, s.index, k)
+	reasons := s.order().Explain(s.job.ID, s.index, k)
 	if len(reasons) == 1 && reasons[0].Node == "" {
 		a.why, a.fix = s.generalReason(reasons[0].Kind, k)
 	} else {
@@ -206,6 +207,9 @@ func (s *Stage) sentence(a *answer, sh *fsm.Shard) (why, fix string) {
 	}
 	if failed && len(others) > 0 {
 		return "waits for a machine that it has not failed on: " + wording.FirstFew(others, maxNamed, ", ") + "; " + s.Last(sh) + s.attemptsUsed(sh), ""
+	}
+	if slices.ContainsFunc(a.machines, machine.isBusy) {
+		return s.sayBusy(a), ""
 	}
 	return "no machine: " + obstacles(a.machines, s.spec), ""
 }

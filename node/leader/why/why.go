@@ -37,14 +37,24 @@ type Explainer struct {
 	plan     *plan.View
 	members  Members
 	left     *plan.Left           // created by Left on first use
+	outlook  *plan.Outlook        // created by order on first use
+	compared int                  // how many jobs were compared to count those that are ahead
 	fits     map[string][]machine // caches which machines fit a set of requirements, because many jobs have the same
 	movables map[*fsm.Stage]bool  // caches the results of Stage.movable
-	notes    int                  // calls of plan.Explain made by Note
+	notes    int                  // calls of Outlook.Explain made by Note
 }
 
 // New returns an Explainer for the state in a view.
 func New(v *plan.View, m Members) *Explainer {
 	return &Explainer{State: v.State, plan: v, members: m, fits: map[string][]machine{}, movables: map[*fsm.Stage]bool{}}
+}
+
+// order returns the one walk through the planner's order that serves all explanations.
+func (e *Explainer) order() *plan.Outlook {
+	if e.outlook == nil {
+		e.outlook = plan.NewOutlook(e.plan)
+	}
+	return e.outlook
 }
 
 // ClockNow returns the cluster clock. On the leader it includes the time since the last entry, which State.Clock lacks.

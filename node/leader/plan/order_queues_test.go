@@ -91,25 +91,25 @@ func TestATurnAtOneGPUGivesNoClaimToAnother(t *testing.T) {
 	o.hand("b", 1, onlyOn("n1", pipeline(50, "b1")))
 	o.endOldest()
 	o.hand("c", 1, onlyOn("n0", pipeline(50, "c")))
-	o.store("a", 1, onTheGPU(pipeline(50, "a2"))) // n0 keeps its GPU for this job, but n1 has less load
+	o.store("a", 1, onTheGPU(pipeline(50, "a2")))
 	o.store("b", 1, onlyOn("away", pipeline(50, "stuck")))
 	o.store("b", 1, onlyOn("n1", onTheGPU(pipeline(50, "b2"))))
 	o.fill()
 	o.wantStarts("a1 b1 c b2 a2")
 }
 
-// The GPU task of b is behind those of a, so it has no claim to the place that a must give up.
-func TestATurnAtAPlaceInAQueueIsNotLostToTheStagesBehind(t *testing.T) {
+// b has had no GPU and then no slot on n0, and so has both turns.
+func TestEachKindOfRoomHasItsOwnTurnsInAQueue(t *testing.T) {
 	o := newOffice(t, 3, 3)
 	two := fsm.SetQueue{Max: new(2)}
 	o.hand("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
 	o.store("b", 1, o.queued(two, onlyOn("n0", pipeline(50, "plain"))))
 	o.hand("b", 1, o.queued(two, onlyOn("n1", onTheGPU(pipeline(50, "gpu")))))
-	o.wantStarts("a a plain a")
+	o.wantStarts("a a gpu plain a")
 }
 
-// The GPU task of b is behind those of a, because b has had the GPU last. But b has the turn at the slots.
-func TestATurnAtAPlaceOnAMachineIsNotLostToTheStagesBehind(t *testing.T) {
+// b offers the GPU task first, and has had the GPU last.
+func TestAPersonsOfferDecidesTheirTurnOnAMachine(t *testing.T) {
 	o := newOffice(t, 4)
 	two := fsm.SetQueue{PerMachine: new(2)}
 	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b1"))))
@@ -117,7 +117,7 @@ func TestATurnAtAPlaceOnAMachineIsNotLostToTheStagesBehind(t *testing.T) {
 	o.store("a", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "a2"))))
 	o.store("b", 1, o.queued(two, pipeline(50, "plain")))
 	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b2"))))
-	o.wantStarts("b1 a1 plain a2 b2")
+	o.wantStarts("b1 a1 a2 b2 plain")
 }
 
 // The retry would rather run on n1. If it gave up its turn on n0 for that, the jobs of a would pass the queue's place from one to the next.
@@ -134,7 +134,7 @@ func TestARetryKeepsItsTurnAtAPlaceInAQueue(t *testing.T) {
 	o.wantStarts("a retry a")
 }
 
-func TestARetryHasNoTurnWhereItHasFailed(t *testing.T) {
+func TestARetryTakesItsTurnInAQueueOnAnotherMachine(t *testing.T) {
 	o := newOffice(t, 2, 2)
 	two := fsm.SetQueue{Max: new(2)}
 	o.store("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
@@ -147,10 +147,10 @@ func TestARetryHasNoTurnWhereItHasFailed(t *testing.T) {
 		t.Fatal("the retry is not ready")
 	}
 	o.fill()
-	o.wantStarts("a a a")
+	o.wantStarts("a retry a")
 }
 
-func TestARetryHasNoTurnWhereItFindsNoRoom(t *testing.T) {
+func TestARetryTakesItsTurnInAQueueWhereItFindsRoom(t *testing.T) {
 	o := newOffice(t, 3, 2)
 	two := fsm.SetQueue{Max: new(2)}
 	o.store("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(250, pipeline(50, "a")))))
@@ -162,5 +162,5 @@ func TestARetryHasNoTurnWhereItFindsNoRoom(t *testing.T) {
 	busy := o.store("c", 1, onAPartOfTheGPU(500, pipeline(50, "busy")))
 	o.apply(&fsm.Grant{Node: "n0", Incarnation: 1, Job: busy, Shards: []int{0}, GPUs: []int{0}})
 	o.fill()
-	o.wantStarts("a a a")
+	o.wantStarts("a retry a")
 }
