@@ -3,6 +3,7 @@ package follow
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"lanjobs/cli/terminal/report"

@@ -42,8 +42,11 @@ func (p *placer) cursorAt(j *fsm.Job, stage int) *cursor {
 	c.isLarge = isLarge(spec, c.asks)
 	c.active = new(j.Active())
 	c.left = j.Grantable(stage)
-	c.sharesQueue, c.goesByAge = p.rulesIn(c.queue, j.Priority)
-	c.goesByAge = c.goesByAge || c.rank == cleanupRank
+	c.goesByAge = true
+	if c.rank != cleanupRank {
+		c.person = j.Person()
+		c.sharesQueue, c.goesByAge = p.rulesIn(c.queue, j.Priority)
+	}
 	return c
 }
 
@@ -101,13 +104,11 @@ func (c *cursor) hasGranted(shard int) bool {
 	return slices.ContainsFunc(c.grants, func(g nodeGrant) bool { return slices.Contains(g.grant.Shards, shard) })
 }
 
-// hasShardFor reports whether a ready shard of the stage may go to a machine. In a broadcast, each machine has its own.
+// hasShardFor reports whether a ready shard of the stage may go to a machine. In an open broadcast, each machine has its own.
 func (c *cursor) hasShardFor(node task.NodeID) bool {
-	if !c.spec().Broadcast {
-		return true
-	}
-	own := slices.Index(c.job.Stages[c.stage].Pins, node)
-	return own >= 0 && c.job.NextReady(c.stage, own) == own && !c.hasGranted(own)
+	pins := c.job.Stages[c.stage].Pins
+	own := slices.Index(pins, node)
+	return len(pins) == 0 || own >= 0 && c.job.NextReady(c.stage, own) == own && !c.hasGranted(own)
 }
 
 // runningOn returns how many tasks of the stage a machine has after the next entry.

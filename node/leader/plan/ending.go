@@ -27,30 +27,32 @@ type jobEnds struct {
 	floor      rank
 }
 
+// eachEnding yields the leases that the next entry ends, with their outcomes.
+func (v *View) eachEnding(yield func(*fsm.Lease, *task.Outcome) bool) {
+	for _, c := range v.Before {
+		report, isReport := c.(*fsm.Report)
+		for i := 0; isReport && i < len(report.Ended); i++ {
+			l := v.State.Leases.Get(report.Ended[i].Fence)
+			if l != nil && !yield(l, &report.Ended[i].Outcome) {
+				return
+			}
+		}
+	}
+}
+
 // findEndings returns the tasks that the next entry ends on machines with a free slot.
 func (p *placer) findEndings() (all []ending) {
 	ends := map[int]*jobEnds{} // by Job.Seq
-	for _, c := range p.Before {
-		report, isReport := c.(*fsm.Report)
-		if !isReport {
-			continue
+	for l, outcome := range p.eachEnding {
+		if ends[l.Seq] == nil {
+			ends[l.Seq] = &jobEnds{inStage: make([]int, len(p.State.Jobs.BySeq(l.Seq).Stages))}
 		}
-		at := slices.IndexFunc(p.members, func(m *member) bool { return m.id == report.Node && m.free > 0 })
-		for i := range report.Ended {
-			l := p.State.Leases.Get(report.Ended[i].Fence)
-			if l == nil {
-				continue
-			}
-			if ends[l.Seq] == nil {
-				ends[l.Seq] = &jobEnds{inStage: make([]int, len(p.State.Jobs.BySeq(l.Seq).Stages))}
-			}
-			ends[l.Seq].inStage[l.Ref.Stage]++
-			if !exitedWithZero(&report.Ended[i].Outcome) {
-				ends[l.Seq].hasFailure = true
-			}
-			if at >= 0 {
-				all = append(all, ending{on: p.members[at], lease: l})
-			}
+		ends[l.Seq].inStage[l.Ref.Stage]++
+		if !exitedWithZero(outcome) {
+			ends[l.Seq].hasFailure = true
+		}
+		if at := slices.IndexFunc(p.members, func(m *member) bool { return m.id == l.Node && m.free > 0 }); at >= 0 {
+			all = append(all, ending{on: p.members[at], lease: l})
 		}
 	}
 	for seq, e := range ends {

@@ -57,15 +57,14 @@ func (d *demand) covers(spec *task.StageSpec, q *queue) bool {
 
 // seat is the part of a cursor that belongs to the order.
 type seat struct {
-	place place
-	line  *line
-	offer *offer
-	feed  *feed // nil if it has not come from one
+	place  place
+	line   *line
+	person task.Person // whose offer it is; the same for all cleanups
+	feed   *feed       // nil if it has not come from one
 	// weight is maxLookahead if no younger job of the feed can have an earlier place, 1 if one may, and 0 if each idle one has.
-	weight        int
-	hasLeft       bool
-	holdsAhead    *int // how many holds there were when the stage was last next; nil if it never was
-	prolongsOrder bool // it counts in placer.slotlessLeft
+	weight     int
+	hasLeft    bool
+	holdsAhead *int // how many holds there were when the stage was last next; nil if it never was
 
 	sharesQueue, goesByAge bool // see rulesIn
 	turn                   turn
@@ -154,7 +153,6 @@ func (c *cursor) setWeight(weight int) {
 // join puts a stage into a line.
 func (o *order) join(l *line, c *cursor) {
 	c.line = l
-	c.offer = o.offerOf(c)
 	o.updatePlace(c)
 	l.stages.Push(c)
 }
@@ -167,20 +165,14 @@ func (o *order) leave(c *cursor) {
 	if c.feed != nil && len(c.grants) == 0 && !c.waitsForFaster {
 		c.feed.unplaced++
 	}
-	if c.prolongsOrder {
-		o.slotlessLeft--
-	}
 }
 
 // fill lets the jobs of a feed join their line, up to the first that no younger one can pass.
 func (o *order) fill(l *line, asksForMore bool) {
 	f := l.feedOf(asksForMore)
-	var q *queue
 	for len(f.rows) > 0 && f.weight < maxLookahead && f.unplaced < o.limit {
 		j := o.State.Jobs.BySeq(f.rows[0].First())
-		if q == nil || q.Name != j.Queue() {
-			q = o.queueOf(j)
-		}
+		q := o.queueOf(j)
 		f.rows[0] = f.rows[0].Rest()
 		if f.rows[0].IsEmpty() || q.room <= 0 {
 			f.rows.Pop()

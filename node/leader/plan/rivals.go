@@ -117,16 +117,11 @@ func competes(other, own *cursor) bool {
 	waitsForGPU := roomKindOf(other.spec()) == aGPU && roomKindOf(own.spec()) != aGPU
 	return slices.ContainsFunc(other.asks.candidates, func(m candidate) bool {
 		if own.queue.room == 0 {
-			return sharesQueue && other.wants(m)
+			return sharesQueue && other.hasShardFor(m.id)
 		}
 		isHeldUp := waitsForGPU && m.info.Slots > 1 && m.choose(other.spec().Resources, nil).missing > 0
-		return !isHeldUp && other.wants(m) && own.asks.has(m.member) && own.wants(m)
+		return !isHeldUp && other.hasShardFor(m.id) && own.asks.has(m.member) && own.hasShardFor(m.id)
 	})
-}
-
-// wants reports whether a stage may start a shard on one of its machines. A broadcast that has not opened may want all.
-func (c *cursor) wants(m candidate) bool {
-	return len(c.job.Stages[c.stage].Pins) == 0 || c.hasShardFor(m.id)
 }
 
 // precedence returns the first rule of the order that puts another stage ahead of a stage.

@@ -25,7 +25,7 @@ func TestWhyAJobGetsNoCard(t *testing.T) {
 		{cards: two, labelled: true, asks: task.Resources{GPUMemoryMB: 20 << 10}, want: "needs 20Gi on one GPU; the largest is 12Gi on a"},
 		{cards: two, asks: task.Resources{MilliGPU: 3000}, want: "needs 3 GPUs on one machine; the most is 2 on a"},
 		{labelled: true, asks: task.Resources{GPUMemoryMB: 512}, want: "the size of the GPU on b is unknown"},
-		{cards: one, running: task.Resources{MilliGPU: 750}, asks: task.Resources{MilliGPU: 500}, want: "no machine: a has no room for 0.5 of a GPU (GPU 0 has 0.25 free)"},
+		{cards: one, running: task.Resources{MilliGPU: 750}, asks: task.Resources{MilliGPU: 500}, want: "waiting for a GPU: a has no room for 0.5 of a GPU (GPU 0 has 0.25 free)"},
 		{cards: one, running: task.Resources{GPUMemoryMB: 8 << 10}, asks: task.Resources{GPUMemoryMB: 6 << 10}, want: "(GPU 0 has 4Gi free)"},
 	} {
 		c := newCluster(t, stage(nil))
