@@ -57,10 +57,11 @@ main/0-2 mini-1: is full (8/8) [wait, or let it run more at once: lanjobs restar
 main/0-2 mini-2: is silent for 12m, asleep? [wake or start it]
 main/0-2 nas: is full (2/2) [wait, or let it run more at once: lanjobs restart --slots N on nas]
 main/0-2 pc-win: does not meet os!=windows (has os=windows)
-main/0-2 pi: was admitted but has not started yet [start lanjobs on it]`)
+main/0-2 pi: was admitted but has not started yet [start lanjobs on it]
+main/: waiting for a free slot`)
 	var j apitype.JobView
 	c.get("/v1/jobs/hello").ok(&j)
-	if want := "no machine: os!=windows: mini-1 is full (8/8), nas is full (2/2), mini-2 is silent for 12m, asleep? and 1 more"; j.Note != want {
+	if want := "waiting for a free slot"; j.Note != want {
 		t.Errorf("note is %q", j.Note)
 	}
 	c.do(0, &fsm.SetNode{Node: "n3", Action: fsm.NodeDrain})
@@ -114,7 +115,7 @@ func TestWhyAShardWaitsForAnotherMachine(t *testing.T) {
 	c.fail("n4", "j7k2xz", 0, 0, 69)
 	c.do(1)
 	const want = "waits for a machine that it has not failed on: nas is full (2/2); exit 69 on pc-win (1 of 3 attempts used)"
-	c.wantWhy("hello/why", "main/0: "+want)
+	c.wantWhy("hello/why", "main/0: "+want+"\nmain/: waiting for a free slot")
 	var l apitype.List[apitype.ShardView]
 	if c.get("/v1/jobs/hello/shards?why=1").ok(&l); l.Items[0].Why != want {
 		t.Errorf("%q", l.Items[0].Why)

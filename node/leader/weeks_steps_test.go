@@ -108,7 +108,7 @@ func (p *seenPass) describe(s seenStage, waiting []seenStage) *passStage {
 	isOfColleague := func(other seenStage) bool { return isBeside(other) && other.person() != s.person() }
 	if s.inLock() {
 		oldest := waiting[slices.IndexFunc(waiting, isBeside)].job
-		own.goesByAge = oldest.State == task.JobRunning && oldest.Spec.Stages[0].Name == "stop"
+		own.goesByAge = s.undoes() || oldest.State == task.JobRunning && oldest.Spec.Stages[0].Name == "stop"
 	} else if slices.ContainsFunc(waiting, isOfColleague) {
 		own.turnQueue = s.job.Queue()
 	}

@@ -46,6 +46,7 @@ func (p *placer) cursorAt(j *fsm.Job, stage int) *cursor {
 	if c.rank != cleanupRank {
 		c.person = j.Person()
 		c.sharesQueue, c.goesByAge = p.rulesIn(c.queue, j.Priority)
+		c.goesByAge = c.goesByAge || c.queue.IsLock() && j.Undoes(stage) // it was held back for an older job
 	}
 	return c
 }

@@ -222,3 +222,12 @@ func TestListsShareOneSlotBesideAColleague(t *testing.T) {
 		o.wantStartWithin("b", 2, "n0")
 	}
 }
+
+func TestUrgentWorkHoldsTheMachineOfAnEndingTask(t *testing.T) {
+	for _, ends := range []task.NodeID{"n0", "n1"} {
+		o := newOffice(t, 1, 1)
+		o.hand("a", 1, longList(0, "bulk"))
+		o.hand("a", 1, needing(task.Resources{MilliCPU: 2000}, pipeline(100, "urgent")))
+		o.wantStartWithin("urgent", 1, ends)
+	}
+}
