@@ -28,6 +28,8 @@ func TestIdleJobPrintsWhyItWaits(t *testing.T) {
 		{35, "", 1, ""},
 		{70, "queue small is full: 1 of 1", 0, ""},
 		{72, "queue small is full: 1 of 1", 0, "waits: queue small is full: 1 of 1"},
+		{73, "waiting for a free slot; 3 jobs are ahead", 0, "waiting for a free slot; 3 jobs are ahead"},
+		{74, "waiting for a free slot; 2 jobs are ahead", 0, ""},
 	} {
 		j.Note, j.Shards.Running = x.note, x.runs
 		if got := w.update(j, x.at*time.Second); got != x.want {

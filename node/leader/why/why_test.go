@@ -143,6 +143,17 @@ func TestSentences(t *testing.T) {
 			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 4 }))
 			c.grant("x", "b", 0, 1, 2, 3)
 		}},
+		{"another job runs fewer tasks", gpu, func(c *cluster) {
+			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 3 }))
+			c.grant("x", "b", 0, 1, 2)
+			c.grant("j", "b", 0)
+			c.submit("my-render", stage(gpu))
+		}},
+		{"a large task goes first", gpu, func(c *cluster) {
+			c.submit("x", stage(func(s *task.StageSpec) { s.Shards = 4 }))
+			c.grant("x", "b", 0, 1, 2, 3)
+			c.submit("large", stage(asks(task.Resources{MemoryMB: 1 << 10})))
+		}},
 		{"too big for every machine", asks(task.Resources{MilliCPU: 4500}), nil},
 		{"it would fit without the reserve", asks(task.Resources{MemoryMB: 15 << 10}), nil},
 		{"too much disk space", asks(task.Resources{DiskMB: 50 << 10}), load(task.Load{CPU: 0.1, MemFreeMB: 16 << 10, DiskFreeMB: 20 << 10})},
