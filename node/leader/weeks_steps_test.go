@@ -229,7 +229,7 @@ func (p *seenPass) judgeStep(g *passStage, step plan.Step) {
 			isSettled[s.person()] = true
 		case p.mayStart(s):
 			isSettled[s.person()] = p.sharedKey(s).compare(claim) > 0
-			if !step.IsHold && p.isOffered(s, all[:i]) && p.canStart(s) {
+			if !step.IsHold && p.isOffered(s, all[:i]) && p.canStart(s) && p.isInSight(s) {
 				p.countPass(g, step.Node, s)
 			}
 		}
@@ -247,7 +247,7 @@ func (p *seenPass) claimOf(g *passStage, step plan.Step, all []*passStage) order
 		if key := p.sharedKey(s); key.compare(claim) < 0 {
 			claim = key
 		}
-		if p.isOffered(s, all[:i]) && p.canStart(s) {
+		if p.isOffered(s, all[:i]) && p.canStart(s) && p.isInSight(s) {
 			break
 		}
 	}
@@ -276,7 +276,21 @@ func (p *seenPass) isOffered(s *passStage, before []*passStage) bool {
 }
 
 // isDue reports whether a stage starts or holds room when it is next.
-func (p *seenPass) isDue(s *passStage) bool { return p.canStart(s) || p.canHold(s) }
+func (p *seenPass) isDue(s *passStage) bool { return (p.canStart(s) || p.canHold(s)) && p.isInSight(s) }
+
+// isInSight reports whether a stage is among the oldest of its person or lock, for which the law holds. Further back, only age counts.
+func (p *seenPass) isInSight(s *passStage) bool {
+	const lookahead = 64
+	older := 0
+	for _, other := range p.stages {
+		isInLine := other.sharesLimit(s.seenStage) && s.inLock() || other.person() == s.person() && !s.inLock() && !other.inLock()
+		isAsLarge := (other.kind() > 0) == (s.kind() > 0)
+		if isInLine && isAsLarge && other.job.Priority == s.job.Priority && other.job.Seq < s.job.Seq {
+			older++
+		}
+	}
+	return older < lookahead
+}
 
 // binding returns the holds that a stage must respect.
 func (p *seenPass) binding(s *passStage) []seenHold {

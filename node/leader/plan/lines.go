@@ -197,7 +197,7 @@ func (o *order) fill(l *line, asksForMore bool) {
 
 func (o *order) weightOf(c *cursor) int {
 	hasLateSince := !c.place.isSmall && c.job.State != task.JobPending
-	mayBePassedByLarge := c.place.isSmall && !c.goesByAge && slices.ContainsFunc(o.members, func(m *member) bool { return m.runsBig })
+	mayBePassedByLarge := c.place.isSmall && (c.goesByAge || slices.ContainsFunc(o.members, func(m *member) bool { return m.runsBig }))
 	switch {
 	case c.place.running > 0 || c.place.rests:
 		return 0

@@ -190,11 +190,11 @@ func TestManyBlockedJobsLeaveAColleagueAHold(t *testing.T) {
 }
 
 func TestUrgentWorkGetsTheMemoryOfAnEndingTask(t *testing.T) {
-	o := newOffice(t, 1)
+	o := newOffice(t, 3)
 	o.hand("a", 1, needing(task.Resources{MemoryMB: 40 * gib}, pipeline(0, "first")))
-	o.store("a", 1, longList(0, "bulk"))
+	o.hand("a", 1, longList(0, "bulk"))
 	o.hand("a", 1, needing(task.Resources{MemoryMB: 40 * gib}, pipeline(100, "urgent")))
-	o.wantStarts("first urgent bulk")
+	o.wantStarts("first bulk bulk urgent")
 }
 
 // The two examples of docs/guides/team.md.
