@@ -84,9 +84,12 @@ func (p *placer) queueWaitsAbove(j *fsm.Job, r rank) bool {
 }
 
 // mayFreeRoomAbove reports whether a task has booked CPUs, memory or disk while work above a rank waits. That work may need them, and they are
-// free only after the entry.
+// free only after the entry. A cleanup always counts: one that is held back must not pass an older job of its lock that needs them.
 func (p *placer) mayFreeRoomAbove(l *fsm.Lease, r rank) bool {
-	return p.isBig(l) && (len(p.cleanups) > 0 || rank(p.topPriority(task.MaxPriority)) > r)
+	for range p.State.EachUndoing {
+		return p.isBig(l)
+	}
+	return p.isBig(l) && rank(p.topPriority(task.MaxPriority)) > r
 }
 
 func (v *View) isBig(l *fsm.Lease) bool {
