@@ -12,12 +12,12 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/revise"
 	"lanjobs/task/text/names"
@@ -232,8 +232,8 @@ func (e *scheduleEdit) save(ctx context.Context, spec *task.Spec) error {
 
 // noteBroadcasts prints the notes about broadcasts that the edit has caused.
 func (e *scheduleEdit) noteBroadcasts(edited *task.Spec) {
-	known := lint.BroadcastNotes(e.stored)
-	for _, note := range lint.BroadcastNotes(edited) {
+	known := guess.BroadcastNotes(e.stored)
+	for _, note := range guess.BroadcastNotes(edited) {
 		if !slices.Contains(known, note) {
 			e.call.Report.Note("%s: note: %s", edited.Name, note)
 		}

@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"
 )
@@ -122,7 +122,7 @@ func (e *Executor) noteLaterEdits(ctx context.Context, id task.JobID, spec *task
 	if !e.request.IsCommand() || spec.Schedule != nil {
 		return
 	}
-	scripts := (&lint.Job{Spec: spec}).ScriptsInWorkdir(0)
+	scripts := (&guess.Job{Spec: spec}).ScriptsInWorkdir(0)
 	if len(scripts) == 0 {
 		return
 	}

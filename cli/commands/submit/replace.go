@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
@@ -15,7 +16,6 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/text/paste"
 )
@@ -33,8 +33,8 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		if r.isSame {
 			s.unchanged = append(s.unchanged, spec.Name)
 		}
-		if !r.keepsFiles && lint.StoredFilesNote(spec) != "" {
-			c.Report.Note("lanjobs: %s: %s", spec.Name, lint.StoredFilesNote(spec))
+		if !r.keepsFiles && guess.StoredFilesNote(spec) != "" {
+			c.Report.Note("lanjobs: %s: %s", spec.Name, guess.StoredFilesNote(spec))
 		}
 		if r.text == "" {
 			continue

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/guess"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/spec/lint"
 )
 
 // surroundings says where a command is typed.
@@ -46,7 +46,7 @@ func anywhereNotes(spec *task.Spec, here func() surroundings) []string {
 	if spec.Schedule == nil || slices.ContainsFunc(spec.Stages, isPlaced) {
 		return nil
 	}
-	if !here().several && !lint.NamesMachinePath(spec) {
+	if !here().several && !guess.NamesMachinePath(spec) {
 		return nil
 	}
 	return []string{fmt.Sprintf("%s may run on any machine of the cluster. If it needs the files or services of one, add  placement: {require: [node=%s]}",

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"lanjobs/cli/guess"
 	"lanjobs/cli/tests/repo"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/jobfile"
-	"lanjobs/task/spec/lint"
 )
 
 // A reader who copies a job file must not be warned about it, also with a Python environment active and old results beside it.
@@ -43,8 +43,8 @@ func TestJobFilesOfTheManualHaveNoFinding(t *testing.T) {
 			if dir == home {
 				leaveResults(t, job)
 			}
-			j := &lint.Job{Spec: job.Spec, Written: job.Written, Getenv: func(name string) string { return env[name] },
-				Cluster: func() lint.Cluster { return lint.Cluster{Exists: true} }}
+			j := &guess.Job{Spec: job.Spec, Written: job.Written, Getenv: func(name string) string { return env[name] },
+				Cluster: func() guess.Cluster { return guess.Cluster{Exists: true} }}
 			for _, note := range j.Notes(j.Findings()) {
 				t.Errorf("%s: %s", place, note)
 			}

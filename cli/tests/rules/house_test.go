@@ -90,7 +90,7 @@ var importRules = []struct{ pkg, imports, why string }{
 	{"node/machine/doctor", "node/machine/gpus node/machine/disk task", "a diagnosis needs a machine and no cluster"},
 	{"node/machine/doctor/peers", "node/machine/doctor node/members/network transport task", "connections are tested without a ledger or a leader too"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
-	{"cli/jobwork", "cli/jobwork cli/files cli/command cli/client cli/terminal cli/video node transport task", "a job is loaded and followed alike, whichever command asks"},
+	{"cli/jobwork", "cli/jobwork cli/guess cli/files cli/command cli/client cli/terminal cli/video node transport task", "a job is loaded and followed alike, whichever command asks"},
 	{"cli/files", "cli/files cli/command cli/client cli/terminal cli/system node/files/filestore transport task", "files travel alike, whichever command asks"},
 	{"cli/command", "cli/localnode cli/client cli/terminal cli/system node transport task", "it knows no single command"},
 	{"cli/localnode", "cli/localnode cli/client cli/terminal cli/system node transport task", "a node starts alike, whichever command needs it"},

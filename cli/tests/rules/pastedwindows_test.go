@@ -30,7 +30,7 @@ var notForWindows = map[string][]string{
 	"task/system/firewall":         {"sudo "},
 	"cli/commands/crontab":         {"crontab ", "sudo crontab "},
 	"task/spec/validate/batch.go":  {"while "},                    // a line for a script of sh
-	"task/spec/lint/shells.go":     {"lanjobs task checkpoint <"}, // a line for a script of sh
+	"cli/guess/shells.go":          {"lanjobs task checkpoint <"}, // a line for a script of sh
 	"task/level.go":                {"sudo "},                     // the system of a member that is too old is not known there
 }
 

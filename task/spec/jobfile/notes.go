@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// adviser writes the notes about how a valid job file is written. It cannot refuse one. Package lint checks what the job does.
+// adviser writes the notes about how a valid job file is written. It cannot refuse one. Package guess checks what the job does.
 type adviser struct {
 	places keyPlaces
 	line   func(number int) string // returns a line of the job file

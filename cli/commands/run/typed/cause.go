@@ -6,9 +6,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/shell"
 )
 
@@ -17,8 +17,8 @@ func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) Finding
 	if files := unsentFiles(req, spec); len(files) > 0 {
 		return unsentFinding(c, req, files)
 	}
-	for _, f := range (&lint.Job{Spec: spec}).Findings() {
-		if f.Kind == lint.UnsentCompanion {
+	for _, f := range (&guess.Job{Spec: spec}).Findings() {
+		if f.Kind == guess.UnsentCompanion {
 			return Finding{f.What, stepFor(req, f)}
 		}
 	}

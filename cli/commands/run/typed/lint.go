@@ -8,25 +8,27 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
-	"lanjobs/task/spec/lint"
 )
 
-// This file words the findings of package lint for a typed line: their fixes are flags.
+// This file words the findings of package guess for a typed line: their fixes are flags.
 
 // lintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which all tasks lack.
 func lintNotes(c *command.Call, req *request.Request, s *surroundings, spec *task.Spec, namesUnsent bool) (notes []string) {
-	job := &lint.Job{Spec: spec, Cluster: func() lint.Cluster { return lint.Cluster{Exists: s.inCluster(), Self: s.home, Variables: s.variables} }}
+	job := &guess.Job{Spec: spec, Cluster: func() guess.Cluster {
+		return guess.Cluster{Exists: s.inCluster(), Self: s.home, Variables: s.variables}
+	}}
 	if !isLauncher(c) {
 		job.Getenv = c.Machine.Getenv
 	}
 	for _, f := range job.Findings() {
 		switch {
-		case f.Kind == lint.UnsentFiles && namesUnsent:
-		case f.Kind == lint.ActivePython:
+		case f.Kind == guess.UnsentFiles && namesUnsent:
+		case f.Kind == guess.ActivePython:
 			notes = append(notes, strings.Join(append([]string{f.What}, pythonSteps(req, job, f.Names[0])...), "\n"+exit.Indent))
 		default:
 			notes = append(notes, Finding{f.What, stepFor(req, f)}.String())
@@ -42,7 +44,7 @@ func makesSchedule(c *command.Call, load jobfile.Options) bool {
 
 // expandedNotes is for a schedule whose command has the files that a pattern matches today.
 func expandedNotes(req *request.Request) []string {
-	pattern := lint.ExpandedPattern(req.Dir, req.Command[1:])
+	pattern := guess.ExpandedPattern(req.Dir, req.Command[1:])
 	if pattern == "" {
 		return nil
 	}
@@ -50,18 +52,18 @@ func expandedNotes(req *request.Request) []string {
 }
 
 // stepFor returns the flags that fix a finding, or no step if there are none.
-func stepFor(req *request.Request, f lint.Finding) report.Step {
+func stepFor(req *request.Request, f guess.Finding) report.Step {
 	maySend := !req.Sets("files") // it excludes --files
 	switch {
-	case f.Kind == lint.ShellVariables:
-		return report.Adding(report.PassVariables, lint.SetFlags(f.Names)...)
-	case f.Kind == lint.SharedPython && !req.Sets("setup") && req.Needs.Setup == "" && req.Folder() == "":
-		return report.Adding(report.MakePython, "--setup", lint.PythonSetup(f.Names...))
-	case f.Kind == lint.UnsentForSetup && !req.Sets("setup_files"):
+	case f.Kind == guess.ShellVariables:
+		return report.Adding(report.PassVariables, guess.SetFlags(f.Names)...)
+	case f.Kind == guess.SharedPython && !req.Sets("setup") && req.Needs.Setup == "" && req.Folder() == "":
+		return report.Adding(report.MakePython, "--setup", guess.PythonSetup(f.Names...))
+	case f.Kind == guess.UnsentForSetup && !req.Sets("setup_files"):
 		return report.Adding(report.SendFiles, eachWith("--setup-files", f.Names)...)
-	case f.Kind == lint.UnsentFiles && maySend:
+	case f.Kind == guess.UnsentFiles && maySend:
 		return report.Adding(report.SendFiles, eachWith("--files", f.Names)...)
-	case f.Kind == lint.UnsentItems && maySend, f.Kind == lint.UnsentCompanion && maySend:
+	case f.Kind == guess.UnsentItems && maySend, f.Kind == guess.UnsentCompanion && maySend:
 		return report.Adding(report.SendItems, eachWith("--files", f.Names)...)
 	}
 	return report.Step{}
@@ -76,13 +78,13 @@ func eachWith(flag string, values []string) (words []string) {
 }
 
 // pythonSteps returns the ways in which tasks get an environment. program is a path in the active one.
-func pythonSteps(req *request.Request, job *lint.Job, program string) []string {
+func pythonSteps(req *request.Request, job *guess.Job, program string) []string {
 	path := fmt.Sprintf("env.PATH=%s%c${PATH}", task.EscapeVars(filepath.Dir(program)), os.PathListSeparator)
 	steps := []string{report.Adding(report.UseOwnPython, "--set", path).String()}
 	maySendFolder := !req.Place.Here && req.Place.Workdir == nil && !req.Sets("files", "setup_files")
 	if !maySendFolder || !job.HasRequirements() {
 		return steps
 	}
-	setup := lint.PythonSetup("-r", lint.Requirements)
-	return append(steps, report.Adding(report.MakePython, "--files", ".", "--setup-files", lint.Requirements, "--setup", setup).String())
+	setup := guess.PythonSetup("-r", guess.Requirements)
+	return append(steps, report.Adding(report.MakePython, "--files", ".", "--setup-files", guess.Requirements, "--setup", setup).String())
 }

@@ -14,10 +14,10 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/validate"
 	"lanjobs/task/system/fileop"
 	"lanjobs/transport"
@@ -123,7 +123,7 @@ func (s *surroundings) findMachines(ctx context.Context, c *command.Call, requir
 				m.folder = sameFolder
 			}
 			s.machines = append(s.machines, m)
-			s.variables = append(s.variables, lint.VariablesIn(n.Labels)...)
+			s.variables = append(s.variables, guess.VariablesIn(n.Labels)...)
 		}
 	}
 	return nil

@@ -8,11 +8,11 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
-	"lanjobs/task/spec/lint"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 )
@@ -50,12 +50,12 @@ func unsentFiles(req *request.Request, spec *task.Spec) []string {
 	if req.Folder() != "" {
 		return nil
 	}
-	return (&lint.Job{Spec: spec}).Lacking(namesIn(req.Command))
+	return (&guess.Job{Spec: spec}).Lacking(namesIn(req.Command))
 }
 
 // unsentFinding returns the line that sends some files. If one of them is the program, the line also lets it start.
 func unsentFinding(c *command.Call, req *request.Request, files []string) Finding {
-	what := lint.NotSent(files)
+	what := guess.NotSent(files)
 	if req.Sets("files") { // it excludes --files
 		return Finding{What: what}
 	}

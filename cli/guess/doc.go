@@ -1,4 +1,4 @@
-// Package lint finds what a valid job probably does not do as its author expects, such as a script that is not sent.
+// Package guess finds what a valid job probably does not do as its author expects, such as a script that is not sent.
 //
 // It looks at the finished spec, so a job file and a typed line share most findings (Job.Findings). Their fix differs: Job.Notes
 // words it as a key, and package typed as a flag. It reads files of the submitting machine, but starts nothing and asks no node.
@@ -9,4 +9,4 @@
 //
 // Each finding is a guess. It changes no spec and refuses no job, and a text that cannot be read or parsed has none. In doubt a check is
 // silent: advice to send an old result would let a job succeed with stale data.
-package lint
+package guess
