@@ -8,7 +8,6 @@
 //	shell      what interpreters read as program text: keeps names in commands data, and tells the shell of a script
 //	given      whether two jobs come from the same file or line, for idempotency keys
 //	origin     what a person has typed for a job, read from its spec
-//	slurm      reads a script for Slurm's sbatch, and says what a line lacks to run it
 //	runline    reads and writes the line that a schedule shows
 //	revise     changes a stored schedule without its folder
 package spec

@@ -10,10 +10,9 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/jobwork/loader"
+	"lanjobs/cli/guess/slurm"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/slurm"
 	"lanjobs/task/text/paste"
 )
 
@@ -43,20 +42,20 @@ func adviseSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepea
 			fixed.Command = slices.Concat(script.Command(isExecutable(locate(script.Name))), req.Command[1:])
 		}
 		if advice.IsWrong {
-			c.Report.Warn("lanjobs: warning: %s", loader.ExplainSlurm(script, advice, fixed))
+			c.Report.Warn("lanjobs: warning: %s", slurm.Explain(script, advice, fixed))
 		} else {
-			c.Report.Note("lanjobs: note: %s", loader.ExplainSlurm(script, advice, fixed))
+			c.Report.Note("lanjobs: note: %s", slurm.Explain(script, advice, fixed))
 		}
 	}
 }
 
 // slurmLine returns the typed line, ready for the flags of the advice.
-func slurmLine(c *command.Call, req *request.Request, advice *slurm.Advice) loader.SlurmLine {
+func slurmLine(c *command.Call, req *request.Request, advice *slurm.Advice) slurm.TypedLine {
 	var replaced []string
 	if advice.Pipe != "" {
 		replaced = []string{"shards"}
 	}
-	line := loader.SlurmLine{Command: req.Command}
+	line := slurm.TypedLine{Command: req.Command}
 	line.Flags, _ = c.RetypeWithout(replaced...)
 	if req.InCurrentFolder() && !req.NamesMachines() && !req.Place.Here && !req.Place.Local { // under Slurm, all machines share the folder
 		line.Flags = append(line.Flags, "--here")

@@ -7,6 +7,7 @@
 //	absence.go   what a script does if its test finds no index
 //	command.go   which script a command executes
 //	advice.go    what a line of lanjobs run lacks for that script. variables.go has the values for Slurm's variables
+//	explain.go   that advice in sentences, with the corrected line
 //
 // # When something fails
 //
