@@ -13,25 +13,26 @@ import (
 )
 
 // LikelyCause guesses why no task of a command has succeeded. Before the run, these guesses would be wrong too often.
-func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) Finding {
+func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) guess.Finding {
 	if files := unsentFiles(req, spec); len(files) > 0 {
 		return unsentFinding(c, req, files)
 	}
 	for _, f := range (&guess.Job{Spec: spec}).Findings() {
 		if f.Kind == guess.UnsentCompanion {
-			return Finding{f.What, stepFor(req, f)}
+			f.Step = stepFor(req, f)
+			return f
 		}
 	}
 	items := spec.Stages[len(spec.Stages)-1].Items
 	takesOneLine := req.List.Repeat == request.EachLine && req.List.Size == 0
 	if !takesOneLine || len(items) == 0 || !hasSeveralOptions(items[0]) || c.Machine.GOOS == "windows" {
-		return Finding{}
+		return guess.Finding{}
 	}
 	split := splitting(req.Command)
 	if split == nil {
-		return Finding{}
+		return guess.Finding{}
 	}
-	return Finding{"each line is one argument.", Correction{Command: split}.Step(report.SplitLines, c, req)}
+	return guess.Finding{What: "each line is one argument.", Step: Correction{Command: split}.Step(report.SplitLines, c, req)}
 }
 
 // hasSeveralOptions reports whether a line looks like "--rate 0.1" or "data.csv --fast".

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
@@ -83,16 +84,16 @@ func stdinHint(in *command.Input, req *request.Request) string {
 }
 
 // unsentFolder is for a command that --reports alone has moved to a private folder, if it seems to need files of the current one.
-func unsentFolder(req *request.Request) Finding {
+func unsentFolder(req *request.Request) guess.Finding {
 	sendsFiles := len(req.Files.Patterns)+len(req.Needs.SetupFiles) > 0 || req.Sets("files")
 	if !req.HasReports() || req.HasResults() || sendsFiles || req.Place.Workdir != nil {
-		return Finding{}
+		return guess.Finding{}
 	}
 	namesFile := slices.ContainsFunc(req.Command, func(word string) bool { return isLocalFile(req.Dir, word) })
 	if req.List.Repeat.HasList() && !namesFile {
-		return Finding{}
+		return guess.Finding{}
 	}
-	return Finding{"with --reports, the command runs in a private folder.", report.Adding(report.SendFolder, "--files", ".")}
+	return guess.Finding{What: "with --reports, the command runs in a private folder.", Step: report.Adding(report.SendFolder, "--files", ".")}
 }
 
 // promptHint is for a shell or another interpreter that is typed alone at a terminal. It finds no input, and ends at once without a word.

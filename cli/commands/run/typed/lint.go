@@ -31,7 +31,8 @@ func lintNotes(c *command.Call, req *request.Request, s *surroundings, spec *tas
 		case f.Kind == guess.ActivePython:
 			notes = append(notes, strings.Join(append([]string{f.What}, pythonSteps(req, job, f.Names[0])...), "\n"+exit.Indent))
 		default:
-			notes = append(notes, Finding{f.What, stepFor(req, f)}.String())
+			f.Step = stepFor(req, f)
+			notes = append(notes, f.String())
 		}
 	}
 	return notes

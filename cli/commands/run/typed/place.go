@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/policy/roster"
@@ -136,7 +137,7 @@ func (f *file) notice(req *request.Request, s *surroundings) string {
 		return ""
 	case f.Workdir == "" && req.InCurrentFolder():
 		const what = "until all machines are upgraded, the command runs in a private folder, and files that it writes there are deleted."
-		return Finding{what, folderStep(req, s)}.String()
+		return guess.Finding{What: what, Step: folderStep(req, s)}.String()
 	case f.MissingWorkdir == task.WorkdirPrivate:
 		add(noFolder, "lacks this folder and uses an empty one", "lack this folder and use an empty one")
 		if !f.Broadcast {
@@ -149,7 +150,7 @@ func (f *file) notice(req *request.Request, s *surroundings) string {
 	if len(facts) == 0 {
 		return ""
 	}
-	return Finding{strings.Join(facts, "; ") + ".", folderStep(req, s)}.String()
+	return guess.Finding{What: strings.Join(facts, "; ") + ".", Step: folderStep(req, s)}.String()
 }
 
 // folderStep is for a command that some machines would run in another folder. --here would leave out the machines that a line names.

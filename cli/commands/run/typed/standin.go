@@ -5,6 +5,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/task"
 	"lanjobs/task/policy/roster"
 )
@@ -35,5 +36,5 @@ func warnOfOwnFolders(c *command.Call, req *request.Request, s *surroundings) {
 		return
 	}
 	what := fmt.Sprintf("the command may run on %s, in another folder with the same path.", roster.AndList(others))
-	c.Report.Warn("lanjobs: %s", Finding{what, folderStep(req, s)})
+	c.Report.Warn("lanjobs: %s", guess.Finding{What: what, Step: folderStep(req, s)})
 }

@@ -5,30 +5,12 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/text/paste"
 )
 
 // This file builds next steps from the line that was typed.
-
-// Finding is something that a line probably does not do as its author expects. The zero value stands for none.
-type Finding struct {
-	What string      // a sentence
-	Step report.Step // may be empty
-}
-
-// String returns the sentence and its step.
-func (f Finding) String() string {
-	if f.Step.Command == "" {
-		return f.What
-	}
-	return f.What + " " + f.Step.String()
-}
-
-// asError returns a finding as the error of a command.
-func (f Finding) asError(code int) error { return &exit.Error{Code: code, Detail: f.String()} }
 
 // Correction says how a line must differ from the one that was typed.
 type Correction struct {

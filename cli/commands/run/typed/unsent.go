@@ -31,7 +31,7 @@ func checkProgram(c *command.Call, req *request.Request, spec *task.Spec) error 
 	mayCountAsSuccess := req.SetsWithin("success", "exit_codes")
 	mayNeedNoJob := req.Results.Sync
 	if c.Report.Calm() && waitsForText && !mayCountAsSuccess && !mayNeedNoJob {
-		return found.asError(exit.Bad)
+		return &exit.Error{Code: exit.Bad, Detail: found.String()}
 	}
 	c.Report.Note("lanjobs: note: %s", found)
 	return nil
@@ -54,10 +54,10 @@ func unsentFiles(req *request.Request, spec *task.Spec) []string {
 }
 
 // unsentFinding returns the line that sends some files. If one of them is the program, the line also lets it start.
-func unsentFinding(c *command.Call, req *request.Request, files []string) Finding {
+func unsentFinding(c *command.Call, req *request.Request, files []string) guess.Finding {
 	what := guess.NotSent(files)
 	if req.Sets("files") { // it excludes --files
-		return Finding{What: what}
+		return guess.Finding{What: what}
 	}
 	fix := Correction{With: eachWith("--files", task.Map(files, glob.Escape))}
 	program := req.Command[0]
@@ -74,7 +74,7 @@ func unsentFinding(c *command.Call, req *request.Request, files []string) Findin
 	default:
 		what += " The program must also be executable."
 	}
-	return Finding{what, step}
+	return guess.Finding{What: what, Step: step}
 }
 
 // lacksShebang reports whether a file is a script for sh without a #! line. A shell starts such a file, but the system does not.
