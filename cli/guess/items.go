@@ -92,7 +92,7 @@ func (s *stage) unsentCompanions(items []Finding) []Finding {
 	if len(shown) == 0 {
 		return nil
 	}
-	found.What = NotSent(shown)
+	found.What = notSent(shown)
 	return []Finding{found}
 }
 

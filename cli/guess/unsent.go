@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
@@ -89,12 +90,12 @@ func (s *stage) unsentFiles() []Finding {
 	if len(shown) == 0 {
 		return ofPython
 	}
-	found.What = NotSent(shown)
+	found.What = notSent(shown)
 	return append(ofPython, found)
 }
 
-// NotSent returns the sentence about some files that the tasks do not get.
-func NotSent(files []string) string {
+// notSent returns the sentence about some files that the tasks do not get.
+func notSent(files []string) string {
 	if slices.Equal(files, []string{"."}) {
 		return "a task starts in an empty folder, and does not get the files of this one."
 	}
@@ -180,21 +181,30 @@ func (s *stage) isNamedBySetup(name string) bool {
 	return slices.ContainsFunc(s.setupUses, func(u use) bool { return u.role > asInput && isWithin(name, u.name) })
 }
 
-// Lacking returns the candidates that are files here, and that the tasks of the last stage neither get nor keep. It is for a job
-// that has failed, where a rough guess is better than none.
-func (j *Job) Lacking(candidates []string) (lacking []string) {
+// Lacking finds the files here that a command names anywhere, and that the tasks of the last stage neither get nor keep. It is for a job
+// that has failed or cannot start, where a rough guess is better than none.
+func (j *Job) Lacking(command []string) Finding {
 	s := j.stage(len(j.Spec.Stages) - 1)
 	if !s.hasPrivateFolder() {
-		return nil
+		return Finding{}
 	}
-	for _, word := range candidates {
+	var lacking []string
+	for _, word := range mentions.NamesIn(command) {
 		name := path.Clean(filepath.ToSlash(word))
 		info := s.stat(word)
 		if info != nil && !info.IsDir() && !strings.Contains(word, "{") && !s.gets(name) && !s.keeps(name, nil) {
 			lacking = appendNew(lacking, name)
 		}
 	}
-	return lacking
+	if len(lacking) == 0 {
+		return Finding{}
+	}
+	return Finding{Kind: UnsentFiles, What: notSent(lacking), Names: task.Map(lacking, glob.Escape)}
+}
+
+// Sends reports whether the patterns of a finding about unsent files have one for this very file.
+func (f Finding) Sends(file string) bool {
+	return slices.Contains(f.Names, glob.Escape(filepath.ToSlash(filepath.Clean(file))))
 }
 
 // projectTools are programs that look for their files in the current folder, so that the command names none.

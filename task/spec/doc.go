@@ -6,6 +6,7 @@
 //	itemlist   lists of items and tables, as people and spreadsheets save them
 //	glob       finds the files that match a pattern
 //	shell      what interpreters read as program text: keeps names in commands data, and tells the shell of a script
+//	mentions   the words of a command that may name files
 //	given      whether two jobs come from the same file or line, for idempotency keys
 //	origin     what a person has typed for a job, read from its spec
 //	runline    reads and writes the line that a schedule shows

@@ -14,8 +14,8 @@ import (
 
 // LikelyCause guesses why no task of a command has succeeded. Before the run, these guesses would be wrong too often.
 func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) guess.Finding {
-	if files := unsentFiles(req, spec); len(files) > 0 {
-		return unsentFinding(c, req, files)
+	if found := unsentFiles(req, spec); found.What != "" {
+		return unsentFinding(c, req, found)
 	}
 	for _, f := range (&guess.Job{Spec: spec}).Findings() {
 		if f.Kind == guess.UnsentCompanion {

@@ -16,6 +16,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
@@ -119,7 +120,7 @@ func (l colons) forItems(items []string) string {
 	if pattern := l.patternOf(items); pattern != "" && maySort {
 		return report.Typing(report.WriteList, paste.Words(l.with("--each", pattern)...)).String()
 	}
-	isNoFile := func(item string) bool { return !isLocalFile(req.Dir, item) }
+	isNoFile := func(item string) bool { return !mentions.IsLocalFile(req.Dir, item) }
 	areSent := req.SendsFiles() && !slices.ContainsFunc(items, isNoFile) // only --each sends the files
 	mayBeMisread := func(name string) bool { return strings.HasPrefix(name, "-") || strings.ContainsAny(name, `*?[{$~\`) }
 	if areSent && !isLong && maySort && !slices.ContainsFunc(items, mayBeMisread) {
@@ -163,7 +164,7 @@ var shellOperators = []string{"|", "||", "&&", ";", "<", ">", ">>", "2>", "2>&1"
 func (l colons) program(item string) []string {
 	words := l.request.Command[:l.at]
 	isOperator := func(word string) bool { return slices.Contains(shellOperators, word) }
-	isOneScript := len(words) == 1 && strings.ContainsAny(words[0], " \t\n|;<>&") && !isLocalFile(l.request.Dir, words[0])
+	isOneScript := len(words) == 1 && strings.ContainsAny(words[0], " \t\n|;<>&") && !mentions.IsLocalFile(l.request.Dir, words[0])
 	endsExec := slices.Contains(words, "-exec") // find has its own ;
 	if !isOneScript && (endsExec || !slices.ContainsFunc(words, isOperator)) {
 		return words

@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
 
@@ -89,7 +90,7 @@ func unsentFolder(req *request.Request) guess.Finding {
 	if !req.HasReports() || req.HasResults() || sendsFiles || req.Place.Workdir != nil {
 		return guess.Finding{}
 	}
-	namesFile := slices.ContainsFunc(req.Command, func(word string) bool { return isLocalFile(req.Dir, word) })
+	namesFile := slices.ContainsFunc(req.Command, func(word string) bool { return mentions.IsLocalFile(req.Dir, word) })
 	if req.List.Repeat.HasList() && !namesFile {
 		return guess.Finding{}
 	}

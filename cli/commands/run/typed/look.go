@@ -18,6 +18,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/validate"
 	"lanjobs/task/system/fileop"
 	"lanjobs/transport"
@@ -72,7 +73,7 @@ func (s *surroundings) named(kind folderKind) (names []string) {
 
 // lookAround finds the surroundings of a line.
 func lookAround(ctx context.Context, c *command.Call, req *request.Request, l *list) (*surroundings, error) {
-	s := &surroundings{usesFolder: namesLocalFile(req) || l.namesLocalFiles(req.Dir), files: namedFiles(req)}
+	s := &surroundings{usesFolder: mentions.NamesLocalFile(req.Dir, req.Command) || l.namesLocalFiles(req.Dir), files: namedFiles(req)}
 	if req.Place.Local {
 		return s, nil
 	}

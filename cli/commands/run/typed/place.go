@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/policy/roster"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
 
@@ -106,7 +107,7 @@ func (f *file) filesToCompare(req *request.Request, l *list, s *surroundings) (p
 	case req.List.Repeat.HasList():
 		paths = []string{itemVar}
 	}
-	for _, name := range namesIn(f.Command) {
+	for _, name := range mentions.NamesIn(f.Command) {
 		name = strings.ReplaceAll(name, itemsVar, itemVar)
 		vars := task.VarsIn(name)
 		onlyItem := len(vars) > 0 && !slices.ContainsFunc(vars, func(v string) bool { return !task.IsItemVar(v) })

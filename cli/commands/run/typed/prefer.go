@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
 
@@ -28,7 +29,7 @@ func (s *surroundings) findPreferred(ctx context.Context, c *command.Call, req *
 	mayLackTaker := len(s.named(sameFolder)) == 0 || req.Needs.GPU+req.Needs.GPUMemory != ""
 	asking, stop := context.WithTimeout(ctx, 2*answerWait) // longer than one question, whose reply tells which machine hangs
 	defer stop()
-	written := namesIn(req.Command)
+	written := mentions.NamesIn(req.Command)
 	for _, name := range s.files {
 		sure := certaintyOf(req.Folder(), name)
 		isRecorded := req.SyncsRows() && isRegular(listed.Path(req.Folder(), name)) // the answer of another copy must not count for this one

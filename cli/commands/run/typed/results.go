@@ -18,6 +18,7 @@ import (
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
@@ -44,7 +45,7 @@ func (f *file) resultsOfOneItem(l *list, pattern string) (out []string) {
 		return []string{pattern}
 	}
 	unquoted := strings.NewReplacer(`"`, "", "'", "").Replace(strings.Join(f.Command, " "))
-	for _, arg := range slices.Concat(f.Command, task.Map(token().FindAllString(unquoted, -1), bare)) {
+	for _, arg := range slices.Concat(f.Command, mentions.Tokens(unquoted)) {
 		name, _ := task.ExpandVars(arg, task.MaxFileName, known)
 		matches := func(p string) bool {
 			isInFolder := !glob.HasWildcard(p) && strings.HasPrefix(path.Clean(name), path.Clean(p)+"/")
@@ -63,7 +64,7 @@ var unbracedItemVar = lazy.Regexp(`\$(LANJOBS_ITEM\w*)`)
 // ResultsOfItem is resultsOfOneItem for the stage of any job file. sample is one of its items.
 func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
 	script := strings.ReplaceAll(unbracedItemVar().ReplaceAllString(st.Run, "$${$1}"), `"`, "")
-	f := &file{Command: slices.Concat(st.Command, task.Map(token().FindAllString(script, -1), bare))}
+	f := &file{Command: slices.Concat(st.Command, mentions.Tokens(script))}
 	return f.resultsOfOneItem(&list{List: itemlist.List{Items: []string{sample}}}, pattern)
 }
 

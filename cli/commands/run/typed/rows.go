@@ -8,6 +8,7 @@ import (
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
 
@@ -50,7 +51,7 @@ func newRows(req *request.Request, l *list, f *file) *Rows {
 	if l.isTable() {
 		r.OwnNames = l.columnVars() // a script may read them from its environment
 	}
-	for _, name := range namesIn(command) {
+	for _, name := range mentions.NamesIn(command) {
 		r.addName(name, command[0])
 	}
 	for _, pattern := range slices.Concat(f.Results, f.OptionalResults) {
@@ -105,5 +106,5 @@ func AbsoluteNamesIn(st *task.StageSpec) []string {
 	if len(words) == 0 {
 		words = []string{"sh", st.Run}
 	}
-	return slices.DeleteFunc(namesIn(words), func(name string) bool { return !filepath.IsAbs(name) || name == words[0] || isOfSystem(name) })
+	return slices.DeleteFunc(mentions.NamesIn(words), func(name string) bool { return !filepath.IsAbs(name) || name == words[0] || isOfSystem(name) })
 }

@@ -3,7 +3,6 @@ package typed
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -12,7 +11,6 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 )
@@ -40,28 +38,25 @@ func checkProgram(c *command.Call, req *request.Request, spec *task.Spec) error 
 // lacksProgram reports whether the program is a file of the current folder that the tasks do not get.
 func lacksProgram(req *request.Request, spec *task.Spec) bool {
 	program := req.Command[0]
-	return strings.Contains(filepath.ToSlash(program), "/") && slices.Contains(unsentFiles(req, spec), cleanName(program))
+	return strings.Contains(filepath.ToSlash(program), "/") && unsentFiles(req, spec).Sends(program)
 }
 
-func cleanName(name string) string { return filepath.ToSlash(filepath.Clean(name)) }
-
-// unsentFiles returns the files of the current folder that a command names anywhere, and that its tasks neither get nor make.
-func unsentFiles(req *request.Request, spec *task.Spec) []string {
+// unsentFiles finds the files that the tasks lack, if they start in a private folder.
+func unsentFiles(req *request.Request, spec *task.Spec) guess.Finding {
 	if req.Folder() != "" {
-		return nil
+		return guess.Finding{}
 	}
-	return (&guess.Job{Spec: spec}).Lacking(namesIn(req.Command))
+	return (&guess.Job{Spec: spec}).Lacking(req.Command)
 }
 
-// unsentFinding returns the line that sends some files. If one of them is the program, the line also lets it start.
-func unsentFinding(c *command.Call, req *request.Request, files []string) guess.Finding {
-	what := guess.NotSent(files)
+// unsentFinding adds the line that sends the files of a finding. If one of them is the program, the line also lets it start.
+func unsentFinding(c *command.Call, req *request.Request, found guess.Finding) guess.Finding {
 	if req.Sets("files") { // it excludes --files
-		return guess.Finding{What: what}
+		return found
 	}
-	fix := Correction{With: eachWith("--files", task.Map(files, glob.Escape))}
+	fix := Correction{With: eachWith("--files", found.Names)}
 	program := req.Command[0]
-	startsByItself := slices.Contains(files, cleanName(program)) && c.Machine.GOOS != "windows"
+	startsByItself := found.Sends(program) && c.Machine.GOOS != "windows"
 	if startsByItself && lacksShebang(req.Dir, program) {
 		fix.Command = append([]string{"sh"}, req.Command...)
 	}
@@ -72,9 +67,10 @@ func unsentFinding(c *command.Call, req *request.Request, files []string) guess.
 	case step.Use == report.AsLine && step.Command != "":
 		step.Command = paste.Command("chmod +x %s && %s", program, paste.Raw(step.Command))
 	default:
-		what += " The program must also be executable."
+		found.What += " The program must also be executable."
 	}
-	return guess.Finding{What: what, Step: step}
+	found.Step = step
+	return found
 }
 
 // lacksShebang reports whether a file is a script for sh without a #! line. A shell starts such a file, but the system does not.
