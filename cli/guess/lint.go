@@ -1,7 +1,6 @@
 package guess
 
 import (
-	"os"
 	"slices"
 	"strings"
 
@@ -26,6 +25,7 @@ type Job struct {
 // Cluster is what a check must know about the machines. It is zero if the job runs without a node.
 type Cluster struct {
 	Exists    bool
+	Level     int      // known only for a typed line
 	Self      string   // the name of this machine, if it is a member
 	Variables []string // the environment variables that some machine gives to every task
 }
@@ -59,11 +59,6 @@ func (j *Job) Findings() (all []Finding) {
 
 // isTyped reports whether the job is a command that was just typed. Its author expects more of their shell than that of a job file does.
 func (j *Job) isTyped() bool { return j.Written == nil }
-
-func isRegular(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
-}
 
 // listed reports whether a word is in a list that has spaces between its words.
 func listed(list, word string) bool { return slices.Contains(strings.Fields(list), word) }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
@@ -112,7 +113,7 @@ func (j *Job) environments() []string {
 func programIn(top, name string) string {
 	forWindows := strings.TrimSuffix(name, ".exe") + ".exe"
 	for _, file := range []string{filepath.Join(top, "bin", name), filepath.Join(top, "Scripts", forWindows), filepath.Join(top, forWindows)} {
-		if isRegular(file) {
+		if mentions.IsRegular(file) {
 			return file
 		}
 	}
@@ -189,7 +190,9 @@ const somePackage = "PACKAGE"
 const Requirements = "requirements.txt"
 
 // HasRequirements reports whether the job's folder has the file Requirements.
-func (j *Job) HasRequirements() bool { return isRegular(filepath.Join(j.Spec.Dir, Requirements)) }
+func (j *Job) HasRequirements() bool {
+	return mentions.IsRegular(filepath.Join(j.Spec.Dir, Requirements))
+}
 
 // PythonSetup returns a setup script that makes an environment, and runs pip install with some arguments.
 func PythonSetup(args ...string) string {

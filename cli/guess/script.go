@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 )
@@ -316,7 +317,7 @@ func (s *script) open(name string) string {
 		}
 		name = filepath.Join(s.dir, name)
 	}
-	if len(s.read) >= maxFiles || slices.Contains(s.read, name) || !isRegular(name) {
+	if len(s.read) >= maxFiles || slices.Contains(s.read, name) || !mentions.IsRegular(name) {
 		return ""
 	}
 	s.read = append(s.read, name)

@@ -128,7 +128,7 @@ func (s *stage) localFiles(u use, name string) (pattern string, matches []string
 		return "", nil
 	}
 	matches, _ = fs.Glob(os.DirFS(s.job.Spec.Dir), pattern) // a word that is no pattern matches nothing
-	if len(matches) > 0 && !isRegular(filepath.Join(s.job.Spec.Dir, matches[0])) {
+	if len(matches) > 0 && !mentions.IsRegular(filepath.Join(s.job.Spec.Dir, matches[0])) {
 		pattern += "/**"
 	}
 	return pattern, matches[:min(len(matches), sampleSize)]

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 )
@@ -220,7 +221,7 @@ func (j *Job) ScriptsInWorkdir(stage int) (scripts []string) {
 	}
 	for _, u := range s.uses {
 		isStarted := u.role == asProgram || u.role == asScript
-		if isStarted && filepath.IsLocal(u.name) && isRegular(filepath.Join(workdir, u.name)) {
+		if isStarted && filepath.IsLocal(u.name) && mentions.IsRegular(filepath.Join(workdir, u.name)) {
 			scripts = appendNew(scripts, u.name)
 		}
 	}

@@ -1,7 +1,7 @@
 package run
 
 import (
-	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
@@ -12,7 +12,7 @@ func (e *Executor) sayLikelyCause(spec *task.Spec, jobs []apitype.JobView) {
 	if !allFailed || !e.request.IsCommand() {
 		return
 	}
-	if cause := typed.LikelyCause(e.call, e.request, spec); cause.What != "" {
+	if cause := cmdline.LikelyCause(e.call, e.request, spec); cause.What != "" {
 		e.call.Report.Cause("lanjobs: %s", cause)
 	}
 }

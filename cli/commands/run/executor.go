@@ -68,7 +68,7 @@ func (e *Executor) Run(ctx context.Context) error {
 		c.Screen.Quiet = true
 	}
 	if c.AsksPerson() && !c.Opt.DryRun && !e.request.IsAttached() {
-		if err := typed.ConfirmColons(ctx, c, e.request); err != nil {
+		if err := confirmColons(ctx, c, e.request); err != nil {
 			return err
 		}
 	}

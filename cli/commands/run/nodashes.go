@@ -2,6 +2,7 @@ package run
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -11,7 +12,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
@@ -21,13 +22,14 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file is for people who have left out the "--" before a command, so that its program is mistaken for a job file.
+// This file is for people who have left out the "--" before a command, so that its program is mistaken for a job file, and for
+// those who add a list with :::.
 
 // suggestList replaces the error about the operands if they have a list as GNU parallel takes it. Its advice corrects both mistakes at once.
 func (e *Executor) suggestList(err error) error {
 	name := e.request.Operands[0]
 	_, isRecipe := recipe.Text(name)
-	if isRecipe || loader.LooksLikeJobFile(name) || !typed.HasColons(e.request.Operands) {
+	if isRecipe || loader.LooksLikeJobFile(name) || !cmdline.HasColons(e.request.Operands) {
 		return err
 	}
 	meant := e.call.WithDashes()
@@ -35,7 +37,8 @@ func (e *Executor) suggestList(err error) error {
 	if otherMistake != nil {
 		return err
 	}
-	return e.call.Usage("a command needs -- before it, and %s", typed.ColonsAdvice(meant, req))
+	marker, advice := cmdline.ColonsAdvice(meant, req)
+	return e.call.Usage("a command needs -- before it, and %s starts no list here.\n%s%s", marker, exit.Indent, advice)
 }
 
 // suggestCommand adds a hint to the error of a job file, if its name may be that of a program.
@@ -86,4 +89,16 @@ func (e *Executor) runLocalProgram(name string) report.Step {
 		words[0] = "./" + name
 	}
 	return report.Typing(report.MeantProgram, paste.Words(slices.Concat(line, []string{"--"}, words)...))
+}
+
+// confirmColons shows the line that was probably meant if a command has a list as GNU parallel takes it, and asks whether to run it as it is
+// typed. It returns an error if the answer is no.
+func confirmColons(ctx context.Context, c *command.Call, req *request.Request) error {
+	if !cmdline.HasColons(req.Command) {
+		return nil
+	}
+	marker, advice := cmdline.ColonsAdvice(c, req)
+	c.Report.Warn("lanjobs: %s starts no list here. It and all words after it would be arguments of the command.", marker)
+	c.Report.Warn("%s%s", exit.Indent, advice)
+	return c.ConfirmBriefly(ctx, "Run the command as you have typed it?", "the command runs as it is typed")
 }

@@ -12,7 +12,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
-	"lanjobs/cli/commands/run/typed"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/cli/jobwork/attach"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
@@ -132,7 +132,7 @@ func (r *refusals) advice(ctx context.Context, need task.Need) string {
 	case !req.InCurrentFolder() || req.Place.Here:
 		return ""
 	}
-	return typed.Correction{With: []string{"--files", "."}}.Step(report.SendFolder, r.call, req).String()
+	return request.Correction{With: []string{"--files", "."}}.Step(report.SendFolder, r.call, req).String()
 }
 
 // programStep is for a program that no machine has on its PATH.
@@ -143,7 +143,7 @@ func (r *refusals) programStep(ctx context.Context, program string) report.Step 
 		return step
 	}
 	onWindows := slices.ContainsFunc(status.Nodes, func(n apitype.NodeView) bool { return r.by[n.Name] && n.OS == "windows" })
-	return typed.ProgramStep(r.call, r.request, onWindows)
+	return cmdline.ProgramStep(r.call, r.request, onWindows)
 }
 
 // ownPathStep is for a program that the person's shell finds, although the node on the same machine does not.
@@ -155,7 +155,7 @@ func (r *refusals) ownPathStep(ctx context.Context, program string) report.Step 
 		return report.Step{}
 	}
 	setting := fmt.Sprintf("env.PATH=%s%c${PATH}", task.EscapeVars(filepath.Dir(path)), os.PathListSeparator)
-	return typed.Correction{With: []string{"--set", setting}}.Step(report.UseOwnPath, r.call, r.request)
+	return request.Correction{With: []string{"--set", setting}}.Step(report.UseOwnPath, r.call, r.request)
 }
 
 func (r *refusals) cancel(ctx context.Context, job task.JobID) bool {

@@ -41,7 +41,7 @@ var (
 
 func TestOnlyTheParserKnowsTheFlagsOfRun(t *testing.T) {
 	const parsers = "cli/commands/run/request cli/commands/submit/command.go"
-	for name, text := range sourcesIn(t, "cli/commands/run cli/jobwork/loader cli/commands/submit cli/jobwork/await cli/files/transfer") {
+	for name, text := range sourcesIn(t, "cli/commands/run cli/guess/cmdline cli/jobwork/loader cli/commands/submit cli/jobwork/await cli/files/transfer") {
 		if found := readsLine.FindString(text); found != "" && !within(name, parsers) {
 			t.Errorf("%s uses %s: take it from request.Request, or from a field that the command sets", name, found)
 		}

@@ -69,3 +69,9 @@ func NamesLocalFile(dir string, command []string) bool {
 
 // Tokens returns the words of a script, without quotes and redirections.
 func Tokens(script string) []string { return task.Map(token().FindAllString(script, -1), bare) }
+
+// IsRegular reports whether a path leads to a regular file.
+func IsRegular(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}

@@ -4,6 +4,7 @@
 //	parse.go      a line becomes a Request; keys.go has the keys of --set that mean a flag
 //	check.go      what cannot be used together
 //	line.go       the line as it was typed: what a schedule shows, stores, and is named after
+//	steps.go      that line with a correction, as the next step for the person
 //	schedule.go   --schedule, and the requests that follow from it
 //
 // Nobody changes a Request. A schedule that needs another one parses other arguments, so it checks exactly what it stores.

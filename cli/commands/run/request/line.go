@@ -11,6 +11,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/runline"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 )
 
@@ -129,3 +130,6 @@ func (r *Request) IsGeneratedName(schedule string) bool {
 	sum, err := hex.DecodeString(digits)
 	return found && err == nil && len(sum) == nameBytes
 }
+
+// InBraces matches each text in braces that may be a placeholder, of lanjobs or of GNU parallel.
+var InBraces = lazy.Regexp(`\{(-?\d+)?=.*?=\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)

@@ -118,14 +118,14 @@ func stepToFolder(c *command.Call, req *request.Request) report.Step {
 	common := slices.IndexFunc(starts, func(start string) bool {
 		return isFolder(start) && !slices.ContainsFunc(words, func(word string) bool { return !strings.HasPrefix(word, start) })
 	})
-	if common < 0 || len(words) > maxRetyped || isLauncher(c) {
+	if common < 0 || len(words) > request.MaxRetyped || request.IsLauncher(c) {
 		return report.Step{}
 	}
-	var fix Correction
+	var fix request.Correction
 	if req.Results.Into != "" { // it must keep its meaning there
-		fix = Correction{Without: []string{"into"}, With: []string{"--into", req.ResultDir()}}
+		fix = request.Correction{Without: []string{"into"}, With: []string{"--into", req.ResultDir()}}
 	}
-	step := report.Typing(report.RunBesideItems, paste.Here().InFolder(filepath.Clean(starts[common]), paste.Join(fix.words(c))))
+	step := report.Typing(report.RunBesideItems, paste.Here().InFolder(filepath.Clean(starts[common]), paste.Join(fix.Words(c))))
 	if len(req.Files.Patterns)+len(req.Needs.SetupFiles) > 0 {
 		step.Use = ", copy the files that the line sends into it, and type"
 	}

@@ -8,9 +8,7 @@
 //	synced.go    whether the machines that a line with --sync names have the files that its record compares
 //	jobfile.go   a pure function of the request and these two writes a job file, with placeholders.go and place.go
 //	job.go       package jobfile loads it like any other. Nothing changes the spec afterwards
-//	hints.go     what the line probably does not do, with unsent.go, exported.go and venv.go. steps.go corrects the line
-//	slurm.go     what a script that was written for Slurm lacks here
-//	cause.go     a guess why no task has succeeded
+//	advise.go    prints the guesses of cli/guess/cmdline about the line
 //
 // # When something fails
 //

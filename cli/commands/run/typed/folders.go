@@ -17,8 +17,8 @@ import (
 // This file is for people who give folders to --each, which takes only files.
 
 // asLines returns the correction that takes the names in a list as text. In a private folder, each task also gets what its name means.
-func asLines(req *request.Request) Correction {
-	fix := Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
+func asLines(req *request.Request) request.Correction {
+	fix := request.Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
 	if req.Folder() == "" && !req.Sets("files") {
 		fix.With = append(fix.With, "--files", "{}")
 	}
@@ -31,14 +31,14 @@ func withFolderStep(c *command.Call, req *request.Request, refusal error) error 
 	if !isExplained {
 		return refusal
 	}
-	canPipe := req.Schedule == nil && !isLauncher(c) && c.Machine.GOOS != "windows" && startOf(req, ".") == req.Dir
+	canPipe := req.Schedule == nil && !request.IsLauncher(c) && c.Machine.GOOS != "windows" && startOf(req, ".") == req.Dir
 	folders := foldersOf(req)
-	if !canPipe || len(folders) == 0 || slices.ContainsFunc(folders, isNoLine) {
+	if !canPipe || len(folders) == 0 || slices.ContainsFunc(folders, request.IsNoLine) {
 		return refusal
 	}
 	step := report.Step{Kind: report.EachFolder}
-	line := asLines(req).words(c)
-	if len(folders) > maxRetyped {
+	line := asLines(req).Words(c)
+	if len(folders) > request.MaxRetyped {
 		step.Use = report.BehindNames
 		step.Command = paste.Words(line...)
 	} else {

@@ -8,10 +8,10 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
-	"lanjobs/task/folders/listed"
 	"lanjobs/task/spec/jobfile"
 )
 
@@ -70,7 +70,7 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 	adviseSlurm(c, req, job.Spec, load.Repeated)
 	say(c, notes, job.LeftOut, job.Meanings, l.orderNotes(req))
 	if makesSchedule(c, load) {
-		say(c, expandedNotes(req))
+		say(c, cmdline.ExpandedNotes(req))
 	}
 	if err := advise(c, req, s, f, job.Spec); err != nil {
 		return nil, err
@@ -80,26 +80,6 @@ func NewJob(ctx context.Context, c *command.Call, req *request.Request, load job
 
 // Unanswered returns the names of the machines that have not said what they have in the job's folder.
 func (j *Job) Unanswered() []string { return j.surroundings.unanswered() }
-
-// advise says what a line probably does not do as its author expects. It returns an error only for a job that cannot start anywhere.
-func advise(c *command.Call, req *request.Request, s *surroundings, f *file, spec *task.Spec) error {
-	if req.StandsIn() {
-		warnOfOwnFolders(c, req, s)
-		return nil
-	}
-	if err := checkProgram(c, req, spec); err != nil {
-		return err
-	}
-	say(c, hints(c, req, s, spec))
-	answersMatter := !req.NamesMachines() || listed.Compares(&spec.Stages[len(spec.Stages)-1])
-	if answersMatter && !req.Place.Here { // the notice names the machines that --here leaves out
-		s.sayUnanswered(c)
-	}
-	if notice := f.notice(req, s); notice != "" {
-		c.Report.Note("lanjobs: %s", notice)
-	}
-	return nil
-}
 
 // loadOptions adds to the options of the loader what it must know about the cluster.
 func (s *surroundings) loadOptions(load jobfile.Options) jobfile.Options {

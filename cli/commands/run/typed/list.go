@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
@@ -93,7 +94,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 	}
 	l.List = *read
 	if c.Machine.GOOS == "windows" && req.List.Sources[0] == request.Stdin {
-		l.Notes = append(l.Notes, lostLetterNotes(l.Items)...)
+		l.Notes = append(l.Notes, cmdline.LostLetterNotes(l.Items)...)
 	}
 	if req.List.Repeat == request.EachFile {
 		if err := l.checkFiles(c, req); err != nil {
@@ -201,7 +202,7 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 		name = share.Spelling(in.Dir, name)
 		switch info, err := os.Stat(in.Path(name)); {
 		case err != nil:
-			asText := Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
+			asText := request.Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
 			return l.refuse(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), asText.Step(report.ItemsAsText, c, req).String())
 		case info.IsDir() && l.hasOnlyFolders(in):
 			return l.refuse(task.ShowFile(name)+" is a folder, and --each takes files", asLines(req).Step(report.EachFolder, c, req).String())

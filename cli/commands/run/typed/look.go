@@ -84,7 +84,7 @@ func lookAround(ctx context.Context, c *command.Call, req *request.Request, l *l
 		s.compareFolders(ctx, c, req.Folder(), req.Place.Here)
 		s.findPreferred(ctx, c, req, l)
 		if comparesForRecord(req) { // the record does not look into folders
-			s.files = slices.DeleteFunc(s.files, func(name string) bool { return !isRegular(listed.Path(req.Folder(), name)) })
+			s.files = slices.DeleteFunc(s.files, func(name string) bool { return !mentions.IsRegular(listed.Path(req.Folder(), name)) })
 		}
 	}
 	return s, nil

@@ -6,6 +6,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
@@ -83,7 +84,7 @@ func NewOutline(ctx context.Context, c *command.Call, req *request.Request, load
 		return job.Spec, err
 	}
 	if makesSchedule(c, load) {
-		say(c, expandedNotes(req), sampleNotes(c, req, s, f, *l, outline, load))
+		say(c, cmdline.ExpandedNotes(req), sampleNotes(c, req, s, f, *l, outline, load))
 	}
 	return outline, nil
 }
@@ -101,7 +102,7 @@ func sampleNotes(c *command.Call, req *request.Request, s *surroundings, f *file
 		}
 		spec = job.Spec
 	}
-	return lintNotes(c, req, s, spec, false)
+	return cmdline.LintNotes(c, req, s.forGuesses(), spec, false)
 }
 
 // sayLeftOut is say for a line that is repeated. What it leaves out each time is a standing condition. listDir is where the names of

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/commands/run/request"
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
@@ -48,7 +49,6 @@ func cutPart(text string) (string, *part) {
 }
 
 var (
-	inBraces = lazy.Regexp(`\{(-?\d+)?=.*?=\}|\{\{[^{}]*\}\}|\{[^{}]*\}`)
 	// likeColumn matches what a person may have meant as a column, unlike {a,b}, {1..9} or {"a": 1}.
 	likeColumn = lazy.Regexp(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
 	// ofParallel matches the placeholders of GNU parallel that lanjobs lacks: {..}, {+.}, {%}, {##}, {-1}, {2.}, {%.mov}, {:-x}, {= … =}.
@@ -97,7 +97,7 @@ func (f *filler) replace(words []string) ([]string, error) {
 	out := make([]string, len(words))
 	for i, word := range words {
 		done := 0
-		for _, at := range inBraces().FindAllStringIndex(word, -1) {
+		for _, at := range request.InBraces().FindAllStringIndex(word, -1) {
 			text, err := f.one(braces{words, i, at[0], at[1]})
 			if err != nil {
 				return nil, err

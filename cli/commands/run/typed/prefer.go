@@ -32,7 +32,7 @@ func (s *surroundings) findPreferred(ctx context.Context, c *command.Call, req *
 	written := mentions.NamesIn(req.Command)
 	for _, name := range s.files {
 		sure := certaintyOf(req.Folder(), name)
-		isRecorded := req.SyncsRows() && isRegular(listed.Path(req.Folder(), name)) // the answer of another copy must not count for this one
+		isRecorded := req.SyncsRows() && mentions.IsRegular(listed.Path(req.Folder(), name)) // the answer of another copy must not count for this one
 		switch {
 		case isRecorded && !(mayLackTaker && s.allLack(asking, c, filepath.Join(req.Folder(), name))):
 		case isScriptOf(req.Command, name), sure == certain:

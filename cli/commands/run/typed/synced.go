@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
 
@@ -80,7 +81,7 @@ func (f *file) filesToSurvey(folder string, l *list) (files []string, areAll boo
 	for _, item := range l.Items[:min(len(l.Items), maxSurveyedRows)] {
 		for _, pattern := range ofItems {
 			name, _ := task.ExpandVars(pattern, task.MaxFileName, task.Lookup(st.ItemVars(item, "/"))) // a longer one is no file
-			if len(files) <= listed.MaxSurveyedFiles && isRegular(listed.Path(folder, name)) && !slices.Contains(files, name) {
+			if len(files) <= listed.MaxSurveyedFiles && mentions.IsRegular(listed.Path(folder, name)) && !slices.Contains(files, name) {
 				files = append(files, name)
 			}
 		}

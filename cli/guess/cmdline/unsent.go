@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"os"
@@ -8,7 +8,6 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/guess"
-	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/shell"
@@ -17,22 +16,12 @@ import (
 
 // This file is for a command that cannot start, or has failed, in a private folder. It gives the whole line that sends the missing files.
 
-// checkProgram is for a program such as ./clean.sh that is not sent. No machine can start it, so it returns an error if a person waits for
-// the job. Any other line gets a note, because a script may read the id of the job or the records of its failure.
-func checkProgram(c *command.Call, req *request.Request, spec *task.Spec) error {
+// UnsentProgram is for a program such as ./clean.sh that is not sent.
+func UnsentProgram(c *command.Call, req *request.Request, spec *task.Spec) guess.Finding {
 	if !lacksProgram(req, spec) {
-		return nil
+		return guess.Finding{}
 	}
-	found := unsentFinding(c, req, unsentFiles(req, spec))
-	waitsForJob := !req.Detach && !c.Opt.DryRun && req.Schedule == nil
-	waitsForText := waitsForJob && !req.Output.Records && !req.Output.Table && !spec.HasSetup()
-	mayCountAsSuccess := req.SetsWithin("success", "exit_codes")
-	mayNeedNoJob := req.Results.Sync
-	if c.Report.Calm() && waitsForText && !mayCountAsSuccess && !mayNeedNoJob {
-		return &exit.Error{Code: exit.Bad, Detail: found.String()}
-	}
-	c.Report.Note("lanjobs: note: %s", found)
-	return nil
+	return unsentFinding(c, req, unsentFiles(req, spec))
 }
 
 // lacksProgram reports whether the program is a file of the current folder that the tasks do not get.
@@ -54,7 +43,7 @@ func unsentFinding(c *command.Call, req *request.Request, found guess.Finding) g
 	if req.Sets("files") { // it excludes --files
 		return found
 	}
-	fix := Correction{With: eachWith("--files", found.Names)}
+	fix := request.Correction{With: eachWith("--files", found.Names)}
 	program := req.Command[0]
 	startsByItself := found.Sends(program) && c.Machine.GOOS != "windows"
 	if startsByItself && lacksShebang(req.Dir, program) {
@@ -81,11 +70,6 @@ func lacksShebang(dir, name string) bool {
 	text, _ := os.ReadFile(filepath.Join(dir, name)) // the upload reports a file that cannot be read
 	_, found := shell.Shebang(string(text))
 	return !found
-}
-
-func isRegular(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular()
 }
 
 func isExecutable(path string) bool {

@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/system/mswin"
 )
 
@@ -20,19 +21,19 @@ var windowsPrograms = []string{".exe", ".cmd", ".bat", ".com"}
 func ProgramStep(c *command.Call, req *request.Request, onWindows bool) report.Step {
 	program := req.Command[0]
 	if onWindows && mswin.IsCmdBuiltin(program) {
-		return Correction{Command: append([]string{"cmd", "/c"}, req.Command...)}.Step(report.RunInCmd, c, req)
+		return request.Correction{Command: append([]string{"cmd", "/c"}, req.Command...)}.Step(report.RunInCmd, c, req)
 	}
 	file := filepath.Join(cmp.Or(req.Folder(), req.Dir), program)
 	isNamedWith := func(extension string) bool {
-		return isRegular(file+extension) || isRegular(file) && strings.EqualFold(filepath.Ext(file), extension)
+		return mentions.IsRegular(file+extension) || mentions.IsRegular(file) && strings.EqualFold(filepath.Ext(file), extension)
 	}
 	switch {
 	case onWindows && slices.ContainsFunc(windowsPrograms, isNamedWith):
 		program = `.\` + program
-	case isRegular(file) && isExecutable(file):
+	case mentions.IsRegular(file) && isExecutable(file):
 		program = "./" + program
 	default:
 		return report.Step{}
 	}
-	return Correction{Command: append([]string{program}, req.Command[1:]...)}.Step(report.RunFileHere, c, req)
+	return request.Correction{Command: append([]string{program}, req.Command[1:]...)}.Step(report.RunFileHere, c, req)
 }

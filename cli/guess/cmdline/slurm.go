@@ -1,8 +1,9 @@
-package typed
+package cmdline
 
 import (
 	"cmp"
 	"io"
+	"iter"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,18 +11,16 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/guess"
 	"lanjobs/cli/guess/slurm"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
+	"lanjobs/task/spec/mentions"
 	"lanjobs/task/text/paste"
 )
 
-// adviseSlurm is for a command that executes a script for Slurm. Wrong results get a warning, and missing limits only a note: many a
-// script is meant to run with and without Slurm.
-func adviseSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepeated bool) {
-	if isLauncher(c) { // the person was told when the schedule was made
-		return
-	}
+// ForSlurm is for a command that executes scripts for Slurm. It finds what each of them lacks.
+func ForSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepeated bool) iter.Seq[guess.Finding] {
 	locate := func(name string) string {
 		if rest, isAtHome := strings.CutPrefix(name, "~/"); isAtHome {
 			return filepath.Join(c.Machine.Getenv("HOME"), rest)
@@ -32,19 +31,26 @@ func adviseSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepea
 		return filepath.Join(cmp.Or(req.Folder(), req.Dir), name)
 	}
 	line := slurm.Line{Keys: keysOf(req, spec), Dir: req.Folder(), Tasks: tasksOf(req), MayBePipe: !isRepeated && paste.Here() == paste.Unix}
-	for _, script := range slurm.ExecutedBy(req.Command, func(name string) string { return readScript(locate(name)) }) {
-		advice := script.Advise(line)
-		if !advice.HasFindings() {
-			continue
+	return func(yield func(guess.Finding) bool) {
+		if request.IsLauncher(c) { // the person was told when the schedule was made
+			return
 		}
-		fixed := slurmLine(c, req, advice)
-		if req.Command[0] == script.Name {
-			fixed.Command = slices.Concat(script.Command(isExecutable(locate(script.Name))), req.Command[1:])
-		}
-		if advice.IsWrong {
-			c.Report.Warn("lanjobs: warning: %s", slurm.Explain(script, advice, fixed))
-		} else {
-			c.Report.Note("lanjobs: note: %s", slurm.Explain(script, advice, fixed))
+		for _, script := range slurm.ExecutedBy(req.Command, func(name string) string { return readScript(locate(name)) }) {
+			advice := script.Advise(line)
+			if !advice.HasFindings() {
+				continue
+			}
+			fixed := slurmLine(c, req, advice)
+			if req.Command[0] == script.Name {
+				fixed.Command = slices.Concat(script.Command(isExecutable(locate(script.Name))), req.Command[1:])
+			}
+			found := guess.Finding{What: slurm.Explain(script, advice, fixed)}
+			if advice.IsWrong {
+				found.Kind = guess.WrongResults
+			}
+			if !yield(found) {
+				return
+			}
 		}
 	}
 }
@@ -105,7 +111,7 @@ const maxScriptBytes = 256 << 10
 // readScript returns the beginning of a regular file, or "". Opening a named pipe would block, and reading it would take the task's input.
 func readScript(path string) string {
 	isOwnStream := strings.HasPrefix(path, "/dev/std") || strings.HasPrefix(path, "/dev/fd/")
-	if isOwnStream || !isRegular(path) {
+	if isOwnStream || !mentions.IsRegular(path) {
 		return ""
 	}
 	file, err := os.Open(path)

@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"fmt"
@@ -45,7 +45,7 @@ func rowsOf(words []string) [][]string {
 		words = words[end:]
 		last := len(groups) - 1
 		switch {
-		case len(items) == 0, slices.ContainsFunc(items, isNoLine):
+		case len(items) == 0, slices.ContainsFunc(items, request.IsNoLine):
 			return nil
 		case marker == ":::":
 			groups = append(groups, task.Map(items, func(item string) []string { return []string{item} }))
@@ -59,7 +59,7 @@ func rowsOf(words []string) [][]string {
 	}
 	rows := [][]string{nil}
 	for _, group := range groups {
-		if len(rows)*len(group) > maxRetyped {
+		if len(rows)*len(group) > request.MaxRetyped {
 			return nil
 		}
 		var longer [][]string

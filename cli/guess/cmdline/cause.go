@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"slices"
@@ -32,7 +32,7 @@ func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) guess.F
 	if split == nil {
 		return guess.Finding{}
 	}
-	return guess.Finding{What: "each line is one argument.", Step: Correction{Command: split}.Step(report.SplitLines, c, req)}
+	return guess.Finding{What: "each line is one argument.", Step: request.Correction{Command: split}.Step(report.SplitLines, c, req)}
 }
 
 // hasSeveralOptions reports whether a line looks like "--rate 0.1" or "data.csv --fast".

@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"fmt"
@@ -7,9 +7,9 @@ import (
 	"unicode"
 )
 
-// lostLetterNotes is for a list that was piped in on Windows. PowerShell 5.1 pipes ASCII to programs, with ? for each other letter
+// LostLetterNotes is for a list that was piped in on Windows. PowerShell 5.1 pipes ASCII to programs, with ? for each other letter
 // (Microsoft, about_Preference_Variables, $OutputEncoding). Many programs then take that ? for a wildcard.
-func lostLetterNotes(items []string) []string {
+func LostLetterNotes(items []string) []string {
 	hasOtherLetter := func(item string) bool {
 		return strings.ContainsFunc(item, func(r rune) bool { return r > unicode.MaxASCII })
 	}

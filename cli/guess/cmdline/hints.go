@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"cmp"
@@ -18,18 +18,18 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
-func hints(c *command.Call, req *request.Request, s *surroundings, spec *task.Spec) []string {
+// Hints returns what a line probably does not do as its author expects. They are guesses, so they refuse nothing and change nothing.
+func Hints(c *command.Call, req *request.Request, cluster guess.Cluster, spec *task.Spec, first Placeholder) []string {
 	st := &spec.Stages[len(spec.Stages)-1] // a stage that lists the files comes first
-	all := []string{colonsHint(c, req), cmp.Or(noListHint(req), stdinHint(c.Input, req)), promptHint(c, req)}
+	all := []string{colonsHint(c, req), cmp.Or(noListHint(req, first), stdinHint(c.Input, req)), promptHint(c, req)}
 	forReports := unsentFolder(req).String()
-	notes := lintNotes(c, req, s, spec, forReports != "" || lacksProgram(req, spec))
+	notes := LintNotes(c, req, cluster, spec, forReports != "" || lacksProgram(req, spec))
 	all = append(append(all, forReports), notes...)
 	if r, found := jobfile.UnreservedCard(st); found {
 		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. %s", r, report.Adding(report.ReserveGPU, "--gpu", "1")))
 	}
 	returnsSomething := req.HasResults() || req.HasReports() || req.Output.KeepOrder || req.Output.Table || req.SyncsRows()
-	if len(req.Files.Patterns) > 0 && req.Place.Workdir == nil && !returnsSomething && !hearsOfDroppedFiles(c, req, s) {
+	if len(req.Files.Patterns) > 0 && req.Place.Workdir == nil && !returnsSomething && !hearsOfDroppedFiles(c, req, cluster) {
 		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, add --workdir= instead.`)
 	}
 	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results
@@ -39,9 +39,9 @@ func hints(c *command.Call, req *request.Request, s *surroundings, spec *task.Sp
 }
 
 // hearsOfDroppedFiles reports whether the command will print the job's own warning, which needs no guess.
-func hearsOfDroppedFiles(c *command.Call, req *request.Request, s *surroundings) bool {
+func hearsOfDroppedFiles(c *command.Call, req *request.Request, cluster guess.Cluster) bool {
 	waitsForJob := !req.Detach && !c.Opt.DryRun && req.Schedule == nil
-	isOldCluster := s.inCluster() && s.level < task.DroppedResults.Level
+	isOldCluster := cluster.Exists && cluster.Level < task.DroppedResults.Level
 	return waitsForJob && !isOldCluster
 }
 
@@ -54,27 +54,21 @@ func hasOwnPlaceholders(words []string) bool {
 	})
 }
 
+// Placeholder is a text in a command that a list would replace. The zero value stands for none.
+type Placeholder struct {
+	Text     string
+	IsNumber bool // it stands for the number of the task
+}
+
 // noListHint is for a placeholder in a command without a list.
-func noListHint(req *request.Request) string {
-	if req.List.Repeat.HasList() || hasOwnPlaceholders(req.Command) {
+func noListHint(req *request.Request, first Placeholder) string {
+	if first.Text == "" || req.List.Repeat.HasList() || hasOwnPlaceholders(req.Command) {
 		return ""
 	}
-	for i, word := range req.Command {
-		for _, at := range inBraces().FindAllStringIndex(word, -1) {
-			b := braces{req.Command, i, at[0], at[1]}
-			name, _ := cutPart(b.inside())
-			isCode := b.text() == "{}" && strings.ContainsAny(word, `"'(:=$`) // the {} of JSON or of a program
-			isPartOfFirstColumn := name == "1" && name != b.inside()
-			switch {
-			case b.follows("$"), b.doubled(), isCode:
-			case name == "#" && req.List.Repeat != request.Once:
-				return "there is no list, so {#} stays as it is. The number of the shard is " + shardVar
-			case name == "", plain[name] != "", isPartOfFirstColumn:
-				return fmt.Sprintf("there is no list, so %s stays as it is. To run the command for each line of standard input, add --lines -; for each file, --each GLOB.", b.text())
-			}
-		}
+	if first.IsNumber && req.List.Repeat != request.Once {
+		return "there is no list, so {#} stays as it is. The number of the shard is ${LANJOBS_SHARD}"
 	}
-	return ""
+	return fmt.Sprintf("there is no list, so %s stays as it is. To run the command for each line of standard input, add --lines -; for each file, --each GLOB.", first.Text)
 }
 
 func stdinHint(in *command.Input, req *request.Request) string {

@@ -1,4 +1,4 @@
-package typed
+package cmdline
 
 import (
 	"fmt"
@@ -12,17 +12,14 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/jobfile"
 )
 
 // This file words the findings of package guess for a typed line: their fixes are flags.
 
-// lintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which all tasks lack.
-func lintNotes(c *command.Call, req *request.Request, s *surroundings, spec *task.Spec, namesUnsent bool) (notes []string) {
-	job := &guess.Job{Spec: spec, Cluster: func() guess.Cluster {
-		return guess.Cluster{Exists: s.inCluster(), Self: s.home, Variables: s.variables}
-	}}
-	if !isLauncher(c) {
+// LintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which all tasks lack.
+func LintNotes(c *command.Call, req *request.Request, cluster guess.Cluster, spec *task.Spec, namesUnsent bool) (notes []string) {
+	job := &guess.Job{Spec: spec, Cluster: func() guess.Cluster { return cluster }}
+	if !request.IsLauncher(c) {
 		job.Getenv = c.Machine.Getenv
 	}
 	for _, f := range job.Findings() {
@@ -38,13 +35,8 @@ func lintNotes(c *command.Call, req *request.Request, s *surroundings, spec *tas
 	return notes
 }
 
-// makesSchedule reports whether the line is checked for a new schedule, and not run by one.
-func makesSchedule(c *command.Call, load jobfile.Options) bool {
-	return load.Repeated && !isLauncher(c)
-}
-
-// expandedNotes is for a schedule whose command has the files that a pattern matches today.
-func expandedNotes(req *request.Request) []string {
+// ExpandedNotes is for a schedule whose command has the files that a pattern matches today.
+func ExpandedNotes(req *request.Request) []string {
 	pattern := guess.ExpandedPattern(req.Dir, req.Command[1:])
 	if pattern == "" {
 		return nil

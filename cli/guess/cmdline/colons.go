@@ -1,14 +1,12 @@
-package typed
+package cmdline
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
-	"unicode"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
@@ -42,23 +40,10 @@ func HasColons(words []string) bool {
 	return at > 0 && at < len(words)-1 && !takesColons(words[:at])
 }
 
-// ColonsAdvice says what is wrong with a command that HasColons, and what to write instead.
-func ColonsAdvice(c *command.Call, req *request.Request) string {
+// ColonsAdvice returns the word that seems to start the list of a command that HasColons, and what to write instead.
+func ColonsAdvice(c *command.Call, req *request.Request) (marker, advice string) {
 	at := slices.IndexFunc(req.Command, startsList)
-	return fmt.Sprintf("%s starts no list here.\n%s%s", req.Command[at], exit.Indent, colons{c, req, at}.advice())
-}
-
-// ConfirmColons shows the line that was probably meant if a command has such a list, and asks whether to run it as it is typed. It returns
-// an error if the answer is no.
-func ConfirmColons(ctx context.Context, c *command.Call, req *request.Request) error {
-	if !HasColons(req.Command) {
-		return nil
-	}
-	at := slices.IndexFunc(req.Command, startsList)
-	advice := colons{c, req, at}.advice()
-	c.Report.Warn("lanjobs: %s starts no list here. It and all words after it would be arguments of the command.", req.Command[at])
-	c.Report.Warn("%s%s", exit.Indent, advice)
-	return c.ConfirmBriefly(ctx, "Run the command as you have typed it?", "the command runs as it is typed")
+	return req.Command[at], colons{c, req, at}.advice()
 }
 
 // colonsHint is for such a list where no person is asked. It may reach a log, so it repeats nothing of the line.
@@ -73,7 +58,7 @@ func colonsHint(c *command.Call, req *request.Request) string {
 	case c.Opt.DryRun && at > 0:
 		advice = colons{c, req, at}.advice()
 	default:
-		return "" // ConfirmColons has said it
+		return "" // the question before the run has said it
 	}
 	return fmt.Sprintf("%s and what follows are arguments of the command.\n%s%s", req.Command[at], exit.Indent, advice)
 }
@@ -83,9 +68,6 @@ const (
 	aboutLists  = "For a list, use --each GLOB or --lines FILE."
 	aboutTables = "Several lists are the columns of a table: use --csv FILE."
 )
-
-// maxRetyped is how many items or rows a suggested line repeats.
-const maxRetyped = 50
 
 // colons is a line whose command has such a list.
 type colons struct {
@@ -114,7 +96,7 @@ func (l colons) advice() string {
 
 func (l colons) forItems(items []string) string {
 	req := l.request
-	isLong := len(items) > maxRetyped
+	isLong := len(items) > request.MaxRetyped
 	promisesOrder := req.Output.KeepOrder || req.Output.Records
 	maySort := !promisesOrder || slices.IsSorted(items) || isLong // --each sorts the names; a shell has sorted a long list
 	if pattern := l.patternOf(items); pattern != "" && maySort {
@@ -140,16 +122,11 @@ func (l colons) forItems(items []string) string {
 		return report.Step{Kind: report.LongList, Use: report.BehindNames, Command: paste.Words(l.with(flags...)...)}.String()
 	}
 	format := `%s\n`
-	if slices.ContainsFunc(items, isNoLine) {
+	if slices.ContainsFunc(items, request.IsNoLine) {
 		format = `%s\0`
 		flags = append(flags, "--null")
 	}
 	return report.Typing(report.WriteList, paste.Command("printf %s %s | %s", format, items, l.with(flags...))).String()
-}
-
-// isNoLine reports whether an item may change when it is read as a line of text.
-func isNoLine(item string) bool {
-	return strings.TrimSpace(item) == "" || strings.ContainsFunc(item, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
 // with returns the words of the line without its list, and with more flags.
@@ -187,7 +164,7 @@ func inScript(word string) string {
 	if slices.Contains(shellOperators, word) {
 		return word
 	}
-	if bare := inBraces().ReplaceAllString(word, "x"); placeholder().MatchString(word) && paste.QuoteForSh(bare) == bare {
+	if bare := request.InBraces().ReplaceAllString(word, "x"); placeholder().MatchString(word) && paste.QuoteForSh(bare) == bare {
 		return word
 	}
 	return paste.QuoteForSh(word)
@@ -198,7 +175,7 @@ func (l colons) patternOf(names []string) string {
 	folder, _ := path.Split(names[0])
 	pattern := glob.Escape(folder) + "*" + glob.Escape(path.Ext(names[0]))
 	startsElsewhere := l.request.Folder() != "" && !l.request.InCurrentFolder()
-	if startsElsewhere || strings.ContainsAny(pattern, "$~") || slices.ContainsFunc(names, isNoLine) {
+	if startsElsewhere || strings.ContainsAny(pattern, "$~") || slices.ContainsFunc(names, request.IsNoLine) {
 		return ""
 	}
 	found, _ := glob.Files(os.DirFS(l.request.Dir), pattern, new(0)) // a bad pattern matches nothing

@@ -1,0 +1,10 @@
+// Package cmdline guesses what a typed line probably does not do as its author expects, and corrects the line. It reads the call and
+// the request, and returns findings or sentences. Its callers print them. Package guess has the rules for all guesses.
+//
+//	hints.go        all notes before a run; lint.go words the findings of package guess as flags
+//	unsent.go       the line that sends missing files
+//	colons.go       a list after :::, as GNU parallel takes it; colonstable.go has several lists
+//	slurm.go        what a script that was written for Slurm lacks here
+//	cause.go        why no task has succeeded; program.go is for a program that no machine has
+//	lostletters.go  what PowerShell has done to a list
+package cmdline
