@@ -17,11 +17,14 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/guess"
+	"lanjobs/cli/guess/cmdline"
 	"lanjobs/cli/jobwork/attach"
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/localnode/resolver"
 	"lanjobs/cli/system"
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/machine/local"
 	"lanjobs/task/runner"
@@ -76,8 +79,7 @@ var fromOutside = []string{"join", "login", "logout"}
 // fake one.
 func Execute(ctx context.Context, w *command.World, args []string) int {
 	w.Screen.Target = nil
-	warnOfLostQuote(w, args[1:])
-	warnOfSplitFlag(w, args[1:])
+	warnOfDamagedArguments(w, args[1:])
 	err := dispatch(ctx, w, args[1:], func(ctx context.Context, c *command.Call) error {
 		if !slices.Contains(fromOutside, c.Command.Name) {
 			c.Screen.Target = c.Reach.TypedTarget()
@@ -175,4 +177,13 @@ func terminalSize() (columns, rows int) {
 		}
 	}
 	return 0, 0
+}
+
+// warnOfDamagedArguments says what a shell of Windows has probably done to the arguments.
+func warnOfDamagedArguments(w *command.World, args []string) {
+	for _, found := range []guess.Finding{cmdline.LostQuote(w, args), cmdline.SplitFlag(w, args)} {
+		if found.What != "" {
+			report.New(&w.Screen).Warn("lanjobs: note: %s", found)
+		}
+	}
 }

@@ -1,14 +1,11 @@
 package run
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"slices"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
@@ -17,9 +14,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/recipe"
-	"lanjobs/task/text/paste"
 )
 
 // This file is for people who have left out the "--" before a command, so that its program is mistaken for a job file, and for
@@ -50,9 +45,9 @@ func (e *Executor) suggestCommand(f *loader.File, err error) error {
 	info, unseen := os.Stat(e.call.Input.Path(f.Name))
 	_, notInstalled := exec.LookPath(f.Name)
 	switch {
-	case unseen == nil && isProgram(f, info):
+	case unseen == nil && cmdline.IsProgram(f.Text, info):
 		refused.Detail = task.ShowFile(f.Name) + " is no job file."
-		refused.Hint = e.runLocalProgram(f.Name).String()
+		refused.Hint = cmdline.RunLocalProgram(e.call, f.Name).String()
 	case !errors.Is(unseen, fs.ErrNotExist), f.IsRecipe && notInstalled != nil:
 	default:
 		refused.Hint = report.Typing(report.MeantProgram, e.call.AsCommand(e.request.Operands)).String()
@@ -61,34 +56,6 @@ func (e *Executor) suggestCommand(f *loader.File, err error) error {
 		}
 	}
 	return refused
-}
-
-// isProgram reports whether a file may be started, and does not look like a job. On some disks, all files may be started.
-func isProgram(f *loader.File, info fs.FileInfo) bool {
-	hasName := func(job jobfile.Outline) bool { return job.Name != "" }
-	isExecutable := info.Mode().IsRegular() && info.Mode()&0o100 != 0
-	return isExecutable && !hasJobKey(f.Text) && !slices.ContainsFunc(jobfile.Outlines(f.Text), hasName)
-}
-
-// hasJobKey reports whether a line of a text begins with a main key of a job file. The text need not be valid YAML.
-func hasJobKey(text []byte) bool {
-	for line := range bytes.Lines(text) {
-		key, _, hasColon := bytes.Cut(line, []byte(":"))
-		if hasColon && slices.Contains([]string{"name", "run", "stages"}, string(key)) {
-			return true
-		}
-	}
-	return false
-}
-
-// runLocalProgram returns the step that runs the file which the first operand names.
-func (e *Executor) runLocalProgram(name string) report.Step {
-	line, _ := e.call.WithDashes().RetypeWithout()
-	words := e.call.FromFirstOperand()
-	if filepath.Base(name) == name { // a bare name would be looked up on the PATH
-		words[0] = "./" + name
-	}
-	return report.Typing(report.MeantProgram, paste.Words(slices.Concat(line, []string{"--"}, words)...))
 }
 
 // confirmColons shows the line that was probably meant if a command has a list as GNU parallel takes it, and asks whether to run it as it is

@@ -6,5 +6,7 @@
 //	colons.go       a list after :::, as GNU parallel takes it; colonstable.go has several lists
 //	slurm.go        what a script that was written for Slurm lacks here
 //	cause.go        why no task has succeeded; program.go is for a program that no machine has
-//	lostletters.go  what PowerShell has done to a list
+//	nodashes.go     a program that is mistaken for a job file
+//	date.go         a date that the shell has filled into the line of a schedule
+//	lostletters.go  what PowerShell has done to a list; lostquote.go and splitflag.go are for the arguments
 package cmdline

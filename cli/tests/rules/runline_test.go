@@ -83,8 +83,8 @@ func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
 	check(request.Scope().Lookup("Request").Type().Underlying().(*types.Struct), "Request")
 }
 
-// runCode is cli/commands/run and the packages below it, with their types. All other packages stay unknown, which saves compiling them. That can
-// hide a use of a field, but cannot invent one.
+// runCode is cli/commands/run, the packages below it and its guesses, with their types. All other packages stay unknown, which saves
+// compiling them. That can hide a use of a field, but cannot invent one.
 type runCode struct {
 	positions *token.FileSet
 	files     map[string][]*ast.File // by import path
@@ -100,7 +100,7 @@ func checkRun(t *testing.T) *runCode {
 		info:      &types.Info{Defs: map[*ast.Ident]types.Object{}, Uses: map[*ast.Ident]types.Object{}},
 	}
 	for _, p := range packages(t) {
-		if !within(p.ImportPath, "lanjobs/cli/commands/run") {
+		if !within(p.ImportPath, "lanjobs/cli/commands/run lanjobs/cli/guess/cmdline") {
 			continue
 		}
 		for _, name := range p.GoFiles {
