@@ -11,9 +11,9 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/guess"
+	"lanjobs/cli/guess/jobtext"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
 )
@@ -25,7 +25,7 @@ func Hints(c *command.Call, req *request.Request, cluster guess.Cluster, spec *t
 	forReports := unsentFolder(req).String()
 	notes := LintNotes(c, req, cluster, spec, forReports != "" || lacksProgram(req, spec))
 	all = append(append(all, forReports), notes...)
-	if r, found := jobfile.UnreservedCard(st); found {
+	if r, found := jobtext.UnreservedCard(st); found {
 		all = append(all, fmt.Sprintf("--require %s: this reserves no GPU. %s", r, report.Adding(report.ReserveGPU, "--gpu", "1")))
 	}
 	returnsSomething := req.HasResults() || req.HasReports() || req.Output.KeepOrder || req.Output.Table || req.SyncsRows()
@@ -33,7 +33,7 @@ func Hints(c *command.Call, req *request.Request, cluster guess.Cluster, spec *t
 		all = append(all, `the command runs in a private folder, and files that it writes there are lost. To keep them, add --results GLOB; if it only prints, add --workdir= instead.`)
 	}
 	if !req.Results.Force && !req.SyncsRows() { // with --force, the command may be meant to change its inputs; --sync sends no results
-		all = append(all, jobfile.SentResultNotes(os.DirFS(req.Dir), spec, st)...)
+		all = append(all, jobtext.SentResultNotes(os.DirFS(req.Dir), spec, st)...)
 	}
 	return slices.DeleteFunc(all, func(hint string) bool { return hint == "" })
 }

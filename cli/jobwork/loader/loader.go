@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
+	"lanjobs/cli/guess/jobtext"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -114,8 +115,9 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 	jobs, diags := jobfile.LoadAll(f.Name, f.Text, options)
 	for i, job := range jobs {
 		job.Spec.Dir, job.Spec.BuiltIn = f.Dir, f.IsRecipe
+		jobs[i].Notes = append(job.Notes, jobtext.Notes(job.Writing)...)
 		if l.Stored != nil {
-			jobs[i].Notes = append(job.Notes, l.newAnywhereNotes(ctx, job.Spec, here)...)
+			jobs[i].Notes = append(jobs[i].Notes, l.newAnywhereNotes(ctx, job.Spec, here)...)
 		}
 		if kept := KeptValues(job.Spec, values); kept != "" {
 			jobs[i].Notes = append(jobs[i].Notes, kept)

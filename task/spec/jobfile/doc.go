@@ -12,9 +12,11 @@
 //	walker   follows the tree along the schema: unknown and double keys, types; values go into scopes, positions into keyPlaces
 //	builder  makes a Spec of the scopes, with inherited values and defaults; shardBuilder, attacher and comparer add what needs files
 //	checker  runs validate.Each on the Spec; the positions say where an error is
-//	adviser  warns about what is valid but probably not intended
+//	adviser  names what earlier releases read in another way
 //
 // readJob connects the steps. They put errors into diagnostics and notes into remarks, and find files through jobFolder and matcher.
+//
+// Guesses about what is valid but probably not intended are in cli/guess/jobtext, which gets its facts from writing.go.
 //
 // The YAML library is used for its tree only. Its own decoding would change texts such as 1.10, NO and 010.
 package jobfile

@@ -77,7 +77,7 @@ func TestLaterJobsHaveTheLinesOfTheFile(t *testing.T) {
 			if diags != nil {
 				return fmt.Sprintf("%+v", diags)
 			}
-			return fmt.Sprint(jobs[len(jobs)-1].Notes)
+			return fmt.Sprint(allNotes(jobs[len(jobs)-1]))
 		}
 		if got, want := explain(hello), explain("\n\n"); got != want {
 			t.Errorf("%q:\n%s\nwant\n%s", second, got, want)

@@ -28,7 +28,9 @@ func FuzzLoad(f *testing.F) {
 	f.Add([]byte("\uFEFFname: x\r\nrun: |\r\n  a\r\n"))
 	f.Add([]byte("name: x\nrun: \"\\uFEFF\\x85\\u2028\\0\"\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		spec, diags := Load("job.yaml", data, beside)
+		job, diags := LoadJob("job.yaml", data, beside)
+		allNotes(job) // the guesses must not panic either
+		spec := job.Spec
 		if (spec == nil) == (len(diags) == 0) {
 			t.Fatalf("spec %v, errors %v", spec, diags)
 		}

@@ -2,8 +2,6 @@ package jobfile
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"lanjobs/task"
 )
@@ -45,18 +43,6 @@ func SizeAdvice(s string) string {
 	return suggestSize(s)
 }
 
-// UnreservedCard returns the condition by which a stage asks for a machine with a GPU, if the stage reserves none.
-func UnreservedCard(st *task.StageSpec) (r task.Requirement, found bool) {
-	i := slices.IndexFunc(st.Require, func(r task.Requirement) bool {
-		asksForGPU := r.Label == task.GPUVendorLabel || r.Label == task.GPULabel && r.Accepts("true", true)
-		return r.Op != task.OpNotEqual && asksForGPU
-	})
-	if i < 0 || st.Resources.Cards() > 0 {
-		return r, false
-	}
-	return st.Require[i], true
-}
-
 // gpuOf returns what a stage asks of GPUs. Either key in a stage replaces both keys of the top level.
 func gpuOf(s *scope) (milli, memoryMB int) {
 	milli, asksPart := s.values["resources.gpu"].(int)
@@ -65,23 +51,4 @@ func gpuOf(s *scope) (milli, memoryMB int) {
 		return gpuOf(s.outer)
 	}
 	return milli, memoryMB
-}
-
-// gpuNotes warns about a stage that seems to use a GPU without reserving it, or that chooses a GPU itself.
-func gpuNotes(st *task.StageSpec) (out []string) {
-	if st.Resources.Cards() > 0 {
-		for _, kv := range st.Env {
-			if kv.Name == task.GPUNvidia.Variable() || kv.Name == task.GPUAMD.Variable() {
-				out = append(out, "lanjobs sets "+kv.Name+" to the GPU that it has reserved, whatever env says. Remove it")
-			}
-		}
-		return out
-	}
-	if r, found := UnreservedCard(st); found {
-		out = append(out, fmt.Sprintf("require: [%s]: this reserves no GPU. Add resources: {gpu: 1}", r))
-	}
-	if text := strings.Join(st.Texts(), "\n"); strings.Contains(text, "$"+task.GPUVar) || strings.Contains(text, "${"+task.GPUVar+"}") {
-		out = append(out, "$"+task.GPUVar+" is not set, because stage "+st.Name+" reserves no GPU. Add resources: {gpu: 1}")
-	}
-	return out
 }

@@ -69,3 +69,9 @@ func caseFiles(t *testing.T, pattern string) []string {
 	}
 	return files
 }
+
+func TestHelpNamesTheEscapeForVariables(t *testing.T) {
+	if !strings.Contains(SchemaHelp(), "$${NAME}") {
+		t.Error("the help about job files does not say how to write a text with ${ in it")
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"lanjobs/task"
-	"lanjobs/task/text/names"
 )
 
 // addImages gives the stages their images. A stage without one ignores the image_args of the top level, if another stage uses them.
@@ -26,15 +25,4 @@ func (b *builder) addImages(spec *task.Spec, f *file) {
 			st.Require = append(st.Require, linux)
 		}
 	}
-}
-
-// imageNotes warns where a stage with an image does not do what it seems to say.
-func imageNotes(st *task.StageSpec) (out []string) {
-	if st.Image != "" && len(st.Programs) > 0 {
-		out = append(out, "placement.programs chooses machines by their own programs, which a container cannot run. If the image has "+st.Programs[0]+", remove it from the list")
-	}
-	if i := slices.IndexFunc(st.ImageArgs, hasVars); i >= 0 {
-		out = append(out, "the variable in "+names.Quote(st.ImageArgs[i])+" is not replaced, because image_args are passed on unchanged. To mount a folder: placement: {paths: [FOLDER]}")
-	}
-	return out
 }

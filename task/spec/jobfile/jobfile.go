@@ -140,18 +140,19 @@ func readJob(found *diagnostics, name, text string, o *Options) Job {
 	if found.count() > 0 {
 		return Job{}
 	}
-	advise := adviser{places: found.places, line: found.line, isSet: found.isSet, folder: folder, o: o}
+	advise := adviser{places: found.places, folder: folder, o: o}
 	former, meanings := advise.formerNotes(f), advise.meaningNotes(spec, f)
-	notes := slices.Concat(former, noted.slips, noted.leftOut, meanings, advise.notes(spec, f), paramNotes(spec))
+	notes := slices.Concat(former, noted.slips, noted.leftOut, meanings)
+	writing := writingOf(found, *spec, f, folder, o)
 	spec.Stages = inOrder(spec.Stages)
 	legacy.AddWake(spec, wakes)
-	return Job{Spec: spec, Notes: notes, Former: former, LeftOut: noted.leftOut, NamesIn: noted.namesIn, Meanings: meanings, Written: writtenStages(f)}
+	return Job{Spec: spec, Notes: notes, Former: former, LeftOut: noted.leftOut, NamesIn: noted.namesIn, Meanings: meanings, Written: writtenStages(f), Writing: writing}
 }
 
 // Job is one job of a file.
 type Job struct {
 	Spec *task.Spec
-	// Notes are warnings about things that are valid but probably not intended.
+	// Notes say what the parser has left out, or has read in another way than the author may expect.
 	Notes []string
 	// Former has those of the notes that name today's key for a former one.
 	Former []string
@@ -163,6 +164,8 @@ type Job struct {
 	Meanings []string
 	// Written has the stages of the file, by name.
 	Written map[string]WrittenStage
+	// Writing is for guesses about the text of the file.
+	Writing Writing
 }
 
 // LoadAll parses and checks a job file with one or more jobs, separated by lines that begin with "---". Either the errors or the

@@ -77,7 +77,7 @@ func (w *walker) list(s *scope, k *key, n *yaml.Node, field string) any {
 			hint = fmt.Sprintf("write %s: [%s]", k.name, asEntry(v.Value))
 		}
 		if v.Kind == yaml.ScalarNode && k.name == "command" {
-			hint = insteadOfCommand(v.Value)
+			hint = InsteadOfCommand(v.Value)
 		}
 		w.diags.addAt(n, path, field+" takes a list", hint)
 		return nil

@@ -14,6 +14,13 @@ import (
 	"lanjobs/task/text/wording"
 )
 
+// adviser writes the notes about what earlier releases read in another way. It cannot refuse a job file.
+type adviser struct {
+	places keyPlaces
+	folder *jobFolder
+	o      *Options
+}
+
 // meaningNotes names the inputs that the first release read in another way, and says how to write either meaning (CHANGELOG.md, 0.2.0).
 func (a adviser) meaningNotes(spec *task.Spec, f *file) (out []string) {
 	for i, s := range f.stages {

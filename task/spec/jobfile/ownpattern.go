@@ -79,11 +79,11 @@ func cutPart(inside string) (name, suffix string) {
 // variableOf returns the variable that the text of a placeholder stands for, or "".
 func variableOf(inside string, table *itemlist.List) string {
 	name, suffix := cutPart(inside)
-	if variable, isPlain := ofPlaceholder[inside]; isPlain {
+	if variable, isPlain := OfPlaceholder[inside]; isPlain {
 		return variable
 	}
 	if len(table.Columns) == 0 && name == "1" && suffix != "" {
-		return ofPlaceholder[suffix]
+		return OfPlaceholder[suffix]
 	}
 	if column, found := table.Column(inside); found { // a heading such as "No." has no suffix
 		return task.ColumnVar(column)
@@ -98,7 +98,7 @@ func variableOf(inside string, table *itemlist.List) string {
 	case suffix == "":
 		return task.ColumnVar(column)
 	}
-	return task.PartVar(column, task.Part(strings.TrimPrefix(ofPlaceholder[suffix], task.ColumnPrefix)))
+	return task.PartVar(column, task.Part(strings.TrimPrefix(OfPlaceholder[suffix], task.ColumnPrefix)))
 }
 
 // columnOfLostHeading returns the column that a heading has given its name to. The table of a stored job keeps few headings, or none.
@@ -189,4 +189,9 @@ type outsideError string
 
 func (e outsideError) Error() string {
 	return "names " + names.Quote(string(e)) + ", but only a relative path without .. can be sent"
+}
+
+// OfPlaceholder has the variable for the text in the braces of each placeholder of lanjobs run.
+var OfPlaceholder = map[string]string{
+	"": "LANJOBS_ITEM", ".": "LANJOBS_ITEM_ROOT", "/": "LANJOBS_ITEM_NAME", "/.": "LANJOBS_ITEM_STEM", "//": "LANJOBS_ITEM_DIR", "#": "LANJOBS_SHARD", "+": task.ItemsVar,
 }

@@ -184,26 +184,3 @@ func describeValue(name, text string, given bool) string {
 	}
 	return name + " " + names.Quote(text)
 }
-
-// paramNotes warns about variables in scripts that no parameter sets, and about secrets.
-func paramNotes(spec *task.Spec) (out []string) {
-	if len(spec.Params) == 0 {
-		return nil
-	}
-	var scripts []string
-	for _, st := range spec.Stages {
-		scripts = append(scripts, st.Run, st.Setup)
-	}
-	known := task.Map(task.ParamVars(spec.Params), func(kv task.KV) string { return kv.Name })
-	for _, name := range task.NamesIn(task.ParamPrefix, scripts...) {
-		if name != task.ParamPrefix && !slices.Contains(known, name) {
-			out = append(out, strings.TrimSuffix("$"+name+" is not set by any parameter; "+names.DidYouMean(known, name), "; "))
-		}
-	}
-	for _, p := range spec.Params {
-		if p.Type == task.ParamText && p.Value != "" && LooksSecret(strings.ToUpper(p.Name)) {
-			out = append(out, "viewers can read the value of the parameter "+p.Name+". For a secret, use --set env.NAME")
-		}
-	}
-	return out
-}

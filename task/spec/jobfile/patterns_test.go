@@ -25,7 +25,7 @@ func said(text string, o Options) (*task.Spec, string) {
 	if len(diags) > 0 {
 		return nil, Render("job.yaml", diags)
 	}
-	return job.Spec, strings.Join(job.Notes, "\n")
+	return job.Spec, strings.Join(allNotes(job), "\n")
 }
 
 func fileNames(files []task.File) string {
@@ -126,4 +126,15 @@ func TestShardsMayShareAFolderButNoFile(t *testing.T) {
 			t.Errorf("%q: %s", job, text)
 		}
 	}
+}
+
+// GuessNotes is jobtext.Notes. That package imports this one, so guesses_test.go must hand it in.
+var GuessNotes func(Writing) []string
+
+// allNotes returns the notes that a user gets, also the guesses.
+func allNotes(job Job) []string {
+	if job.Spec == nil {
+		return nil
+	}
+	return append(job.Notes, GuessNotes(job.Writing)...)
 }

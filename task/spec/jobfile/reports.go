@@ -54,7 +54,7 @@ func literalNames(f *file) map[string]bool {
 // MatchesReports reports whether a pattern of a stage's reports matches a name, if each variable is replaced by *.
 func MatchesReports(st *task.StageSpec, name string) bool {
 	return slices.ContainsFunc(st.Reports, func(pattern string) bool {
-		pattern, _ = task.ExpandVars(pattern, maxPath, func(string) (string, bool) { return "*", true })
+		pattern, _ = task.ExpandVars(pattern, MaxPath, func(string) (string, bool) { return "*", true })
 		return glob.Match(path.Clean(pattern), name)
 	})
 }

@@ -128,7 +128,7 @@ func (c checker) refuseClashes(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		for n, pattern := range st.RequiredResults() {
-			if clash := findClash(dir, st, pattern, textsOf(spec, st)); clash != nil && !slices.Contains(st.OptionalResults, pattern) {
+			if clash := findClash(dir, st, pattern, TextsOf(spec, st)); clash != nil && !slices.Contains(st.OptionalResults, pattern) {
 				c.diags.refuse(join(s.path, fmt.Sprintf("results[%d]", n)),
 					fmt.Sprintf("results: the items %s and %s would both make %s", names.Quote(clash.First), names.Quote(clash.Second), names.Quote(clash.Name)),
 					"write "+clash.Fix+", here and where the task makes the file")

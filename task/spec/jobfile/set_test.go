@@ -172,7 +172,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		o, file := withTable, rapid.SampledFrom(files).Draw(rt, "file")
 		o.Set = rapid.MapOfN(rapid.SampledFrom(keys), rapid.SampledFrom(values), 1, 2).Draw(rt, "set")
 		job, diags := LoadJob("job.yaml", []byte(file), o)
-		if text := Render("job.yaml", diags) + strings.Join(job.Notes, "\n"); strings.Contains(text, "line 0") {
+		if text := Render("job.yaml", diags) + strings.Join(allNotes(job), "\n"); strings.Contains(text, "line 0") {
 			rt.Fatal(text)
 		}
 		if len(diags) > 0 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // WrittenEnv returns the variables that the text of a job file gives to each stage, by the stage's name. It needs none of the files that
@@ -39,3 +40,5 @@ func WrittenValues(stages map[string][]task.KV, name string) (out []string) {
 
 // LooksSecret reports whether the name of a variable suggests a password, a token or a key.
 func LooksSecret(name string) bool { return secretName().MatchString(name) }
+
+var secretName = lazy.Regexp(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)

@@ -13,15 +13,15 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// maxPath bounds a path or variable while its variables are replaced.
-const maxPath = 4096
+// MaxPath bounds a path or variable while its variables are replaced.
+const MaxPath = 4096
 
 // resolver returns a function that expands ${NAME} in a string, using env and the machine lookup function. Unknown variables stay unexpanded.
 func resolver(env []task.KV, machine func(string) (string, bool)) func(string) string {
 	values := map[string]string{}
 	resolve := func(text string) string {
 		// An escaped ${ stays escaped, so that it is not taken for a variable later.
-		text, _ = task.ExpandVars(strings.ReplaceAll(text, "$${", "$$${"), maxPath, func(name string) (string, bool) {
+		text, _ = task.ExpandVars(strings.ReplaceAll(text, "$${", "$$${"), MaxPath, func(name string) (string, bool) {
 			if value, ok := values[name]; ok || machine == nil {
 				return value, ok
 			}
@@ -35,8 +35,8 @@ func resolver(env []task.KV, machine func(string) (string, bool)) func(string) s
 	return resolve
 }
 
-// machineVars returns the variables in text that must come from a machine's env.* labels, because tasks do not get them by default.
-func machineVars(text string) []string {
+// MachineVars returns the variables in text that must come from a machine's env.* labels, because tasks do not get them by default.
+func MachineVars(text string) []string {
 	return slices.DeleteFunc(task.VarsIn(text), func(name string) bool {
 		usual := func(other string) bool { return strings.EqualFold(name, other) }
 		return validate.BadMachineVariable(name, "") != "" || slices.ContainsFunc(append(task.PassedOn("windows"), "LANG", "PWD", "PYTHONUNBUFFERED"), usual)
@@ -54,7 +54,7 @@ func needMachineVars(st *task.StageSpec) {
 	if perShard { // require only the parent folder, or one shard's missing folder would block all shards on the machine
 		dir = dir[:max(strings.LastIndexAny(dir, `/\`), 0)]
 	}
-	if len(machineVars(resolve(dir))) > 0 && !slices.Contains(st.Paths, dir) {
+	if len(MachineVars(resolve(dir))) > 0 && !slices.Contains(st.Paths, dir) {
 		st.Paths = append(st.Paths, dir)
 	}
 	texts := st.EnvFiles
@@ -74,7 +74,7 @@ func needMachineVars(st *task.StageSpec) {
 		known[r.String()] = true
 	}
 	for _, text := range texts {
-		for _, name := range machineVars(resolve(text)) {
+		for _, name := range MachineVars(resolve(text)) {
 			if label := task.VarLabel + name; !known[label] {
 				known[label] = true
 				st.Require = append(st.Require, task.Requirement{Label: label, Op: task.OpExists})

@@ -51,7 +51,7 @@ func TestTextThatYAMLCutsGetsANote(t *testing.T) {
 		"run: a\nenv: {A, B}\nworkdir: //nas/share #x": "",
 	} {
 		job, diags := LoadJob("job.yaml", []byte("name: x\n"+text+"\n"), beside)
-		if notes := strings.Join(job.Notes, "\n"); diags != nil || !strings.Contains(notes, want) || (notes == "") != (want == "") {
+		if notes := strings.Join(allNotes(job), "\n"); diags != nil || !strings.Contains(notes, want) || (notes == "") != (want == "") {
 			t.Errorf("%q: notes %q, errors %v; want %q", text, notes, diags, want)
 		}
 	}

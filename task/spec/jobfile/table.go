@@ -76,14 +76,14 @@ func (b *shardBuilder) checkTableKeys(s *scope) {
 
 // headerNotes says which row of a table was taken as the header, unless the stage names a heading and so shows that its author knows.
 func headerNotes(s *scope, spec *task.Spec, st *task.StageSpec) []string {
-	if s.headerNote == "" || len(s.ownPatterns) > 0 || slices.ContainsFunc(task.ItemVarsIn(textsOf(spec, st)...), st.HasRowVar) {
+	if s.headerNote == "" || len(s.ownPatterns) > 0 || slices.ContainsFunc(task.ItemVarsIn(TextsOf(spec, st)...), st.HasRowVar) {
 		return nil
 	}
 	return []string{s.headerNote}
 }
 
-// textsOf returns all texts that may name the variables of a stage: its own, and the files that the job carries.
-func textsOf(spec *task.Spec, st *task.StageSpec) []string {
+// TextsOf returns all texts that may name the variables of a stage: its own, and the files that the job carries.
+func TextsOf(spec *task.Spec, st *task.StageSpec) []string {
 	files := task.Map(slices.Concat(spec.Files, st.Files), func(f task.File) string { return string(f.Data) })
 	return slices.Concat(st.Texts(), []string{st.ShardKey}, st.EnvFiles, files)
 }
@@ -95,7 +95,7 @@ func addNewVars(spec *task.Spec, f *file) {
 		if st.Range == nil && len(st.Items) == 0 && st.ShardsFrom == "" {
 			continue // the variables are empty in every version
 		}
-		texts := textsOf(spec, st)
+		texts := TextsOf(spec, st)
 		if st.TakesNumbers() {
 			st.NewVars = append(st.NewVars, task.NextItem.Key)
 		}

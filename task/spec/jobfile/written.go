@@ -42,8 +42,8 @@ func AsValue(text string) string {
 	return inQuotes(text)
 }
 
-// insteadOfCommand returns the advice for a command line in the key command. Only a shell reads its quotes and pipes as they are meant.
-func insteadOfCommand(line string) string {
+// InsteadOfCommand returns the advice for a command line in the key command. Only a shell reads its quotes and pipes as they are meant.
+func InsteadOfCommand(line string) string {
 	const longest = 200
 	if strings.Contains(line, "\n") || len(line) > longest {
 		return "for a script, the key is run: write run instead of command"

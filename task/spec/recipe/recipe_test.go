@@ -6,6 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"lanjobs/cli/guess/jobtext"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 )
@@ -30,7 +31,10 @@ func TestEachRecipeIsAValidJobFileThatExplainsItself(t *testing.T) {
 		text, _ := Text(v.Name)
 		job, diags := jobfile.LoadJob(v.Name, text, jobfile.Options{Dir: "/", FS: func(string) fs.FS { return disk }, Values: values})
 		if job.Spec == nil || len(job.Notes) > 0 {
-			t.Errorf("%s%q", jobfile.Render(v.Name, diags), job.Notes)
+			t.Fatalf("%s%q", jobfile.Render(v.Name, diags), job.Notes)
+		}
+		if notes := jobtext.Notes(job.Writing); len(notes) > 0 {
+			t.Errorf("%s: %q", v.Name, notes)
 		}
 	}
 }

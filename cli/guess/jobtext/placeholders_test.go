@@ -1,8 +1,10 @@
-package jobfile
+package jobtext
 
 import (
 	"strings"
 	"testing"
+
+	"lanjobs/task/spec/jobfile"
 )
 
 func TestAPlaceholderInAJobFileGetsANote(t *testing.T) {
@@ -28,7 +30,7 @@ func TestAPlaceholderInAJobFileGetsANote(t *testing.T) {
 			t.Errorf("%s: want %q, got %s", work, want, text)
 		}
 	}
-	if _, text := said(`command: [echo, "{}"]`, Options{}); text != "" {
+	if _, text := said(`command: [echo, "{}"]`, jobfile.Options{}); text != "" {
 		t.Errorf("a job without a list: %s", text)
 	}
 }

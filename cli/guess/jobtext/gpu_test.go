@@ -1,8 +1,10 @@
-package jobfile
+package jobtext
 
 import (
 	"strings"
 	"testing"
+
+	"lanjobs/task/spec/jobfile"
 )
 
 func TestNotesAboutCards(t *testing.T) {
@@ -16,11 +18,11 @@ func TestNotesAboutCards(t *testing.T) {
 		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}":                      "",
 		"run: x\nenv: {CUDA_VISIBLE_DEVICES: '1'}\nresources: {gpu: 1}": "lanjobs sets CUDA_VISIBLE_DEVICES",
 	} {
-		job, diags := LoadJob("f", []byte("name: j\n"+text), Options{})
+		job, diags := jobfile.LoadJob("f", []byte("name: j\n"+text), jobfile.Options{})
 		if len(diags) > 0 {
 			t.Fatalf("%s: %v", text, diags)
 		}
-		if notes := strings.Join(job.Notes, "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
+		if notes := strings.Join(allNotes(job), "\n"); !strings.Contains(notes, want) || want == "" && notes != "" {
 			t.Errorf("%s: %q lacks %q", text, notes, want)
 		}
 	}

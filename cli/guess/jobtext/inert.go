@@ -1,4 +1,4 @@
-package jobfile
+package jobtext
 
 import (
 	"fmt"
@@ -8,13 +8,14 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
 
 // inertNotes warns about parts of a stage that look as if they did something, but do not.
-func (a adviser) inertNotes(spec *task.Spec, st *task.StageSpec) []string {
+func inertNotes(folder fs.FS, spec *task.Spec, st *task.StageSpec) []string {
 	out := slices.Concat(unexpandedNotes(st), skippedOutputNotes(spec, st))
 	isOperator := func(word string) bool {
 		return slices.Contains([]string{">", ">>", "<", "|", "&&", "||", "2>&1"}, word)
@@ -22,8 +23,8 @@ func (a adviser) inertNotes(spec *task.Spec, st *task.StageSpec) []string {
 	if i := slices.IndexFunc(st.Command, isOperator); i >= 0 {
 		out = append(out, fmt.Sprintf("command has no shell, so %s is an argument like the others. For a shell, use the key run", st.Command[i]))
 	}
-	if a.folder.readable() {
-		out = append(out, SentResultNotes(a.folder.files(), spec, st)...)
+	if folder != nil {
+		out = append(out, SentResultNotes(folder, spec, st)...)
 	}
 	return out
 }
@@ -47,7 +48,7 @@ func unexpandedNotes(st *task.StageSpec) (out []string) {
 		required[r.Label] = true
 	}
 	bare := func(text, where string) {
-		if m := bareVariable().FindStringSubmatch(text); m != nil && (place[m[1]] > 0 || len(machineVars("${"+m[1]+"}")) == 0) {
+		if m := bareVariable().FindStringSubmatch(text); m != nil && (place[m[1]] > 0 || len(jobfile.MachineVars("${"+m[1]+"}")) == 0) {
 			out = append(out, fmt.Sprintf("$%s in %s stays as it is. For its value write ${%[1]s}", m[1], where))
 		}
 	}
@@ -55,11 +56,11 @@ func unexpandedNotes(st *task.StageSpec) (out []string) {
 		bare(word, "command")
 	}
 	for i, kv := range st.Env {
-		if len(out) >= maxVariableNotes || !strings.Contains(kv.Value, "$") || LooksSecret(kv.Name) { // a note must not show a part of a secret
+		if len(out) >= maxVariableNotes || !strings.Contains(kv.Value, "$") || jobfile.LooksSecret(kv.Name) { // a note must not show a part of a secret
 			continue
 		}
 		bare(kv.Value, kv.Name)
-		for _, name := range machineVars(kv.Value) {
+		for _, name := range jobfile.MachineVars(kv.Value) {
 			switch {
 			case place[name] > 0 && place[name] <= i, len(st.EnvFiles) > 0:
 			case place[name] > i+1:
@@ -94,7 +95,7 @@ func SentResultNotes(fsys fs.FS, spec *task.Spec, st *task.StageSpec) (out []str
 			if before, _, _ := strings.Cut(pattern, "${"); !strings.Contains(before, "/") {
 				continue
 			}
-			pattern, _ = task.ExpandVars(pattern, maxPath, func(string) (string, bool) { return "*", true })
+			pattern, _ = task.ExpandVars(pattern, jobfile.MaxPath, func(string) (string, bool) { return "*", true })
 			sent = sent[:len(sent)-len(st.ItemFiles)]
 		}
 		if len(sent) == 0 {
@@ -107,7 +108,7 @@ func SentResultNotes(fsys fs.FS, spec *task.Spec, st *task.StageSpec) (out []str
 		matches, _ := find(fsys, strings.TrimSuffix(pattern, "/"), &visited) // an incomplete list is good enough for a note
 		found := slices.Sorted(slices.Values(matches.Files))
 		sent = slices.DeleteFunc(sent, func(f task.File) bool { _, isFound := slices.BinarySearch(found, f.Name); return !isFound })
-		sent = slices.DeleteFunc(sent, func(f task.File) bool { return MatchesReports(st, f.Name) }) // those count only if the task writes them
+		sent = slices.DeleteFunc(sent, func(f task.File) bool { return jobfile.MatchesReports(st, f.Name) }) // those count only if the task writes them
 		if len(sent) > 0 {
 			out = append(out, fmt.Sprintf("the results %s also match the input %s, which counts as a result if no task writes it", names.Quote(written), task.ShowFiles(sent)))
 		}

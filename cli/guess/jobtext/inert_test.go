@@ -1,10 +1,12 @@
-package jobfile
+package jobtext
 
 import (
 	"io/fs"
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"lanjobs/task/spec/jobfile"
 )
 
 func TestNotesNameWhatDoesNothing(t *testing.T) {
@@ -29,11 +31,11 @@ func TestNotesNameWhatDoesNothing(t *testing.T) {
 		"run: x\nfiles: ['**']\nresults: ['out/${LANJOBS_ITEM_STEM}.mkv']":   "the input out/a.mkv",
 		"run: x\nfiles: [w.py]\nresults: ['out/*', '${LANJOBS_SHARD}', a.*]": "",
 	} {
-		job, diags := LoadJob("f", []byte("name: j\n"+text), Options{Dir: "/d", FS: func(string) fs.FS { return folder }})
+		job, diags := jobfile.LoadJob("f", []byte("name: j\n"+text), jobfile.Options{Dir: "/d", FS: func(string) fs.FS { return folder }})
 		if len(diags) > 0 {
 			t.Fatalf("%s: %v", text, diags)
 		}
-		if got := strings.Join(job.Notes, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := strings.Join(allNotes(job), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s\nnotes %q, want %q", text, got, want)
 		}
 	}

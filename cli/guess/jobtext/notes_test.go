@@ -1,4 +1,4 @@
-package jobfile
+package jobtext
 
 import (
 	"io/fs"
@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"lanjobs/task/spec/jobfile"
 )
 
 func TestNotesWarnAboutLikelyMistakes(t *testing.T) {
@@ -54,12 +56,12 @@ func TestNotesWarnAboutLikelyMistakes(t *testing.T) {
 		"run: a\nschedule: {cron: 0 3 * * *}":                            {"timezone: America/New_York"},
 		"run: a\nschedule: {cron: 0 3 * * *, timezone: UTC}":             nil,
 	} {
-		jobs, diags := LoadAll("job.yaml", []byte("name: x\n"+text+"\n"), o)
+		jobs, diags := jobfile.LoadAll("job.yaml", []byte("name: x\n"+text+"\n"), o)
 		if len(diags) > 0 {
-			t.Errorf("%s", Render("job.yaml", diags))
+			t.Errorf("%s", jobfile.Render("job.yaml", diags))
 			continue
 		}
-		got := jobs[0].Notes
+		got := allNotes(jobs[0])
 		if len(got) != len(want) {
 			t.Errorf("%q: %q", text, got)
 			continue
@@ -88,11 +90,11 @@ func TestNotesWarnAboutSuspiciousItemLines(t *testing.T) {
 	} {
 		o := beside
 		o.FS = func(string) fs.FS { return fstest.MapFS{"list": &fstest.MapFile{Data: []byte(list), Mode: 0o644}} }
-		jobs, diags := LoadAll("job.yaml", []byte("name: x\nshards: {lines: list}\nrun: echo\n"), o)
+		jobs, diags := jobfile.LoadAll("job.yaml", []byte("name: x\nshards: {lines: list}\nrun: echo\n"), o)
 		if len(diags) > 0 {
-			t.Fatalf("%q: %s", list, Render("job.yaml", diags))
+			t.Fatalf("%q: %s", list, jobfile.Render("job.yaml", diags))
 		}
-		got := jobs[0].Notes
+		got := allNotes(jobs[0])
 		if len(got) != len(want) {
 			t.Errorf("%q: %q", list, got)
 			continue
@@ -105,8 +107,18 @@ func TestNotesWarnAboutSuspiciousItemLines(t *testing.T) {
 	}
 }
 
-func TestHelpNamesTheEscapeForVariables(t *testing.T) {
-	if !strings.Contains(SchemaHelp(), "$${NAME}") {
-		t.Error("the help about job files does not say how to write a text with ${ in it")
+func TestNotesAboutSetup(t *testing.T) {
+	for text, want := range map[string]string{
+		"run: x\nsetup:\n  make\n  make install":  "YAML joins the lines of setup",
+		"run: $LANJOBS_SETUP_DIR/bin/x":           "has no setup",
+		"run: $LANJOBS_SETUP_DIR/bin/x\nsetup: a": "",
+	} {
+		job, diags := jobfile.LoadJob("x", []byte("name: x\n"+text), jobfile.Options{})
+		if len(diags) > 0 {
+			t.Fatal(diags)
+		}
+		if got := strings.Join(allNotes(job), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %q", text, got)
+		}
 	}
 }

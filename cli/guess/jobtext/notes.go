@@ -1,4 +1,4 @@
-package jobfile
+package jobtext
 
 import (
 	"cmp"
@@ -11,61 +11,50 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 )
 
-// adviser writes the notes about how a valid job file is written. It cannot refuse one. Package guess checks what the job does.
-type adviser struct {
-	places keyPlaces
-	line   func(number int) string // returns a line of the job file
-	isSet  func(*yaml.Node) bool   // reports whether a value comes from --set
-	folder *jobFolder
-	o      *Options
-}
-
-// notes returns warnings about things that are valid but probably not intended.
-func (a adviser) notes(spec *task.Spec, f *file) []string {
+// Notes returns warnings about things that are valid but probably not intended.
+func Notes(w jobfile.Writing) []string {
+	spec := w.Spec
 	var out []string
 	if spec.Schedule != nil {
-		here := a.o.Zone
-		if a.places["schedule.timezone"] != nil {
-			here = nil
-		}
-		out = schedule.Notes(spec.Schedule, here, a.o.Now)
+		out = schedule.Notes(spec.Schedule, w.UnnamedZone, w.Now)
 	}
 	var secrets []string
-	for i, s := range f.stages {
+	for i, s := range w.Stages {
 		st := &spec.Stages[i]
-		if list, ok := s.values["shards.lines"].(string); ok {
-			out = append(out, lineNotes(list, st.Items)...)
+		if s.HasLines {
+			out = append(out, lineNotes(s.Lines, st.Items)...)
 		}
-		if _, ok := s.values["shards.items"]; ok {
+		if s.HasItems {
 			if i := slices.IndexFunc(st.Items, func(item string) bool { return strings.ContainsFunc(item, looksBlank) }); i >= 0 {
 				out = append(out, fmt.Sprintf("the item %s has %s", names.Quote(st.Items[i]), cmp.Or(names.Hidden(st.Items[i]), "a line break")))
 			}
 		}
-		out = append(out, headerNotes(s, spec, st)...)
+		out = append(out, s.HeaderNotes...)
 		out = append(out, placeholderNotes(spec, st)...)
 		out = append(out, textNotes(st)...)
 		out = append(out, imageNotes(st)...)
 		out = append(out, gpuNotes(st)...)
-		out = append(out, a.inertNotes(spec, st)...)
+		out = append(out, inertNotes(w.Folder, spec, st)...)
 		out = append(out, interpreterNotes(s, st)...)
-		for _, key := range []string{"run", "setup"} {
-			if text := a.joinedLines(a.places[a.places.owner(s, key)]); text != "" {
-				out = append(out, fmt.Sprintf("YAML joins the lines of %s into one: %s. For a script of several lines write  %[1]s: |  and the script below it", key, names.Quote(text)))
+		for _, script := range []jobfile.WrittenScript{s.Run, s.Setup} {
+			if text := joinedLines(script); text != "" {
+				out = append(out, fmt.Sprintf("YAML joins the lines of %s into one: %s. For a script of several lines write  %[1]s: |  and the script below it", script.Key, names.Quote(text)))
 			}
 		}
 		if st.Setup == "" && strings.Contains(st.Run+strings.Join(st.Command, " ")+st.Workdir, task.SetupDirVar) {
 			out = append(out, "$"+task.SetupDirVar+" is not set, because stage "+st.Name+" has no setup")
 		}
-		run := a.places[a.places.owner(s, "run")]
+		run := s.Run.Node
 		if line := unguardedPipe(st); line > 0 && run != nil {
 			where := fmt.Sprintf("line %d", run.Line+line)
-			if a.isSet(run) {
+			if s.Run.IsSet {
 				where = "--set run"
 			} else if run.Style&yaml.LiteralStyle == 0 {
 				where = fmt.Sprintf("line %d", run.Line)
@@ -76,19 +65,19 @@ func (a adviser) notes(spec *task.Spec, f *file) []string {
 			out = append(out, `\% means % in a crontab only: write % in run`)
 		}
 		for _, kv := range st.Env {
-			if secretName().MatchString(kv.Name) && kv.Value != "" && !slices.Contains(secrets, kv.Name) {
+			if jobfile.LooksSecret(kv.Name) && kv.Value != "" && !slices.Contains(secrets, kv.Name) {
 				secrets = append(secrets, kv.Name)
 			}
 		}
 	}
-	for _, s := range slices.Compact(append([]*scope{f.top}, f.stages...)) {
-		out = append(out, a.lostComments(s)...)
-	}
+	out = append(out, lostComments(w.Variables)...)
 	if len(secrets) > 0 {
 		out = append(out, "possible secrets are stored with the job, where operators can read them and viewers cannot: "+strings.Join(secrets, ", "))
 	}
-	return out
+	return append(out, paramNotes(spec)...)
 }
+
+func hasVars(text string) bool { return strings.Contains(text, "${") }
 
 // textNotes warns about the script, the arguments and the variables of a stage.
 func textNotes(st *task.StageSpec) (out []string) {
@@ -103,7 +92,7 @@ func textNotes(st *task.StageSpec) (out []string) {
 		if brokenDrive(kv.Value) {
 			out = append(out, kv.Name+quotes)
 		}
-		if hasVars(kv.Value) && secretName().MatchString(kv.Name) && len(task.VarsIn(kv.Value)) > 0 {
+		if hasVars(kv.Value) && jobfile.LooksSecret(kv.Name) && len(task.VarsIn(kv.Value)) > 0 {
 			out = append(out, "${…} in "+kv.Name+" is replaced if there is such an environment variable. To keep the text, write $${")
 		}
 	}
@@ -114,17 +103,17 @@ func textNotes(st *task.StageSpec) (out []string) {
 }
 
 // interpreterNotes warns where a script or a command is read in another way than it looks.
-func interpreterNotes(s *scope, st *task.StageSpec) (out []string) {
+func interpreterNotes(s jobfile.StageWriting, st *task.StageSpec) (out []string) {
 	if first, ok := shell.Shebang(st.Run); ok && !shell.Chooses(st) && !strings.HasPrefix(st.Shell, first.Name()) && first.Name()+st.Shell != "shbash" {
 		out = append(out, fmt.Sprintf("the script's #! line names %s, but shell: %s runs it. To follow the line, write shell: auto", names.Quote(first.Program), st.Shell))
 	}
-	if _, files := s.values["shards.files"]; !files {
+	if !s.HasFiles {
 		if item, _ := shell.Preview(st); item != "" {
 			out = append(out, fmt.Sprintf(`the shell makes several arguments of the item %s, unless it names a file. For one argument write "${LANJOBS_ITEM}" with its quotes`, names.Quote(item)))
 		}
 	}
 	if len(st.Command) == 1 && isCommandLine(st.Command[0]) {
-		out = append(out, "command takes its only entry for the name of a program; "+insteadOfCommand(st.Command[0]))
+		out = append(out, "command takes its only entry for the name of a program; "+jobfile.InsteadOfCommand(st.Command[0]))
 	}
 	for _, word := range st.Command {
 		assignsHome := strings.Contains(word, "=~/") && !strings.Contains(word, " ")
@@ -145,8 +134,6 @@ func isCommandLine(text string) bool {
 func brokenDrive(text string) bool {
 	return len(text) > 3 && unicode.IsLetter(rune(text[0])) && text[1] == ':' && text[2] < ' '
 }
-
-var secretName = lazy.Regexp(`(?i)(^|_)([A-Z]*PASSWORD|PASS|PASSWD|PASSPHRASE|SECRET|TOKEN|API_?KEY|PRIVATE_?KEY)(_|$)`)
 
 // headings are words that often appear in the header line of a table.
 var headings = []string{"address", "customer", "customers", "date", "email", "file", "filename", "files", "host", "hostname", "id", "ids", "invoice", "ip", "item", "items",
@@ -194,11 +181,12 @@ func looksBlank(r rune) bool {
 }
 
 // joinedLines returns the text of a value that has several lines in the file, but that YAML joins into one; "" for others.
-func (a adviser) joinedLines(n *yaml.Node) string {
+func joinedLines(script jobfile.WrittenScript) string {
+	n := script.Node
 	if n == nil || n.Kind != yaml.ScalarNode || n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 || strings.Contains(n.Value, "\n") {
 		return ""
 	}
-	line := []rune(a.line(n.Line))
+	line := []rune(script.FirstLine)
 	if n.Column < 1 || n.Column > len(line) {
 		return ""
 	}
@@ -213,17 +201,12 @@ func (a adviser) joinedLines(n *yaml.Node) string {
 var comment = lazy.Regexp(`^\s*:(?:\s+[^\s"'#]+)?\s+(#[^\s#]\S*)`)
 
 // lostComments warns about variables that lose a part of their value because YAML reads it as a comment.
-func (a adviser) lostComments(s *scope) []string {
+func lostComments(variables []jobfile.WrittenVariable) []string {
 	var out []string
-	list, _ := s.values["env"].([]task.KV)
-	for _, kv := range list {
-		key := a.places[join(s.path, "env."+kv.Name)]
-		if key == nil {
-			continue
-		}
-		if _, rest, ok := strings.Cut(a.line(key.Line), kv.Name); ok {
+	for _, kv := range variables {
+		if _, rest, ok := strings.Cut(kv.Text, kv.Name); ok {
 			if lost := comment().FindStringSubmatch(rest); lost != nil {
-				out = append(out, fmt.Sprintf("%s of %s is a comment, not a part of the value (line %d). If it is meant, put the value in quotes: %s: %q", lost[1], kv.Name, key.Line, kv.Name,
+				out = append(out, fmt.Sprintf("%s of %s is a comment, not a part of the value (line %d). If it is meant, put the value in quotes: %s: %q", lost[1], kv.Name, kv.Line, kv.Name,
 					strings.TrimSpace(kv.Value+" "+lost[1])))
 			}
 		}

@@ -1,4 +1,4 @@
-package jobfile
+package jobtext
 
 import (
 	"fmt"
@@ -6,15 +6,11 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
-
-// ofPlaceholder has the variable for the text in the braces of each placeholder of lanjobs run.
-var ofPlaceholder = map[string]string{
-	"": "LANJOBS_ITEM", ".": "LANJOBS_ITEM_ROOT", "/": "LANJOBS_ITEM_NAME", "/.": "LANJOBS_ITEM_STEM", "//": "LANJOBS_ITEM_DIR", "#": "LANJOBS_SHARD", "+": task.ItemsVar,
-}
 
 var (
 	// placeholder matches braces with a name and a part of it. It leaves out those that follow what JSON, code and a shell have before their own.
@@ -55,10 +51,10 @@ func placeholderNotes(spec *task.Spec, st *task.StageSpec) []string {
 func firstPlaceholder(spec *task.Spec, st *task.StageSpec, line string) (written, variable string) {
 	namesItem := func(text string) bool { return strings.Contains(text, "LANJOBS_ITEM") }
 	for _, m := range placeholder().FindAllStringSubmatch(line, -1) {
-		column, variable := strings.ToLower(m[2]), ofPlaceholder[m[3]]
+		column, variable := strings.ToLower(m[2]), jobfile.OfPlaceholder[m[3]]
 		switch part := strings.TrimPrefix(variable, task.ColumnPrefix); {
 		case m[1] == "{}" && likeJSON().MatchString(line):
-		case m[1] == "{}" && loneBraces().MatchString(line) && slices.ContainsFunc(textsOf(spec, st), namesItem): // its author knows the variable
+		case m[1] == "{}" && loneBraces().MatchString(line) && slices.ContainsFunc(jobfile.TextsOf(spec, st), namesItem): // its author knows the variable
 		case column == "":
 			return m[1], variable
 		case !slices.Contains(st.Columns, column):
