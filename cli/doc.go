@@ -17,6 +17,7 @@
 // The other folders have what the commands use. Each may import only those below it in this list:
 //
 //	jobwork    loads job files (loader), shows running jobs (follow), waits for their end (await), and ties them to a command (attach)
+//	guess      suspects mistakes in job files and typed lines; for the latter, it reads the request of commands/run
 //	files      uploads and downloads (transfer), run --sync (syncer), what was delivered (receipts), and cutting standard input (blocks)
 //	command    what a command is, and what it gets when it runs
 //	localnode  starts this machine's node (host), installs it as a service (service), and looks up host names on a Mac (resolver)

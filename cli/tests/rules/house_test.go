@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -91,6 +92,8 @@ var importRules = []struct{ pkg, imports, why string }{
 	{"node/machine/doctor/peers", "node/machine/doctor node/members/network transport task", "connections are tested without a ledger or a leader too"},
 	{"cli", "cli node transport task", "commands ask the API or start a node; they never touch the ledger"},
 	{"cli/jobwork", "cli/jobwork cli/guess cli/files cli/command cli/client cli/terminal cli/video node transport task", "a job is loaded and followed alike, whichever command asks"},
+	{"cli/guess", "cli/guess cli/terminal task", "a guess about a job is the same, whichever command asks"},
+	{"cli/guess/cmdline", "cli/guess cli/commands/run/request cli/command cli/terminal task", "a guess reads the line, and knows nothing of its execution"},
 	{"cli/files", "cli/files cli/command cli/client cli/terminal cli/system node/files/filestore transport task", "files travel alike, whichever command asks"},
 	{"cli/command", "cli/localnode cli/client cli/terminal cli/system node transport task", "it knows no single command"},
 	{"cli/localnode", "cli/localnode cli/client cli/terminal cli/system node transport task", "a node starts alike, whichever command needs it"},
@@ -133,9 +136,50 @@ func TestImportsFollowTheLayers(t *testing.T) {
 	}
 }
 
+// askForGuesses are the only packages that may import a guess. Each of them prints what it is told. A reader of any other package, such as
+// the parser, the ledger, the leader, the worker or the runner, need not know cli/guess.
+var askForGuesses = []string{"cli", "cli/commands/jobs", "cli/commands/run", "cli/commands/run/typed", "cli/commands/submit", "cli/jobwork/loader"}
+
+// knownToGuesses are the only packages that a guess may import, besides other guesses and the helpers for text. A guess is sometimes wrong,
+// so it gets nothing with which to submit, cancel or write.
+var knownToGuesses = []string{"cli/command", "cli/commands/run/request", "cli/terminal/exit", "cli/terminal/report", "task", "task/policy/schedule",
+	"task/spec/glob", "task/spec/itemlist", "task/spec/jobfile", "task/spec/mentions", "task/spec/origin", "task/spec/shell", "task/system/mswin"}
+
+func TestGuessesStayInTheirFolder(t *testing.T) {
+	for _, p := range packages(t) {
+		name := strings.TrimPrefix(p.ImportPath, "lanjobs/")
+		isGuess := within(name, "cli/guess")
+		mayAsk := isGuess || slices.Contains(askForGuesses, name)
+		for _, path := range p.Imports {
+			imported, isOurs := strings.CutPrefix(path, "lanjobs/")
+			if within(imported, "cli/guess") && !mayAsk {
+				t.Errorf("%s imports %s: only the packages in askForGuesses may depend on a guess", name, imported)
+			}
+			isKnown := within(imported, "cli/guess task/text") || slices.Contains(knownToGuesses, imported)
+			mayAct := isOurs && !isKnown || within(path, "net os/exec syscall")
+			if isGuess && mayAct {
+				t.Errorf("%s imports %s: a guess only reads, so let its caller hand in the facts", name, imported)
+			}
+		}
+	}
+}
+
+// acts matches the parts of a command.Call that reach a node or a person, and the functions of package os that change a file.
+var acts = regexp.MustCompile(`\.(API|Host|Reach|Report|RecentStatus|Confirm\w*|Ask|AskBriefly)\b|\breport\.New\b|` +
+	`\bos\.(Ch\w+|CopyFS|Create\w*|Link|Mkdir\w*|OpenFile|Remove\w*|Rename|Symlink|Truncate|WriteFile)\b`)
+
+// A guess needs package os to read files, and a command.Call to read the line, so the rule of imports is not enough.
+func TestGuessesOnlyRead(t *testing.T) {
+	for name, text := range sourcesIn(t, "cli/guess") {
+		if found := acts.FindString(text); found != "" {
+			t.Errorf("%s uses %s: return a guess.Finding, and let the caller act", name, found)
+		}
+	}
+}
+
 // A rule about a package that has moved would pass without checking anything.
 func TestRulesNamePackagesThatExist(t *testing.T) {
-	named := slices.Concat(bootless, slices.Collect(maps.Keys(bootTypes)))
+	named := slices.Concat(bootless, askForGuesses, knownToGuesses, slices.Collect(maps.Keys(bootTypes)))
 	for _, r := range importRules {
 		named = append(named, strings.Fields(r.pkg+" "+r.imports)...)
 	}
