@@ -11,7 +11,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 )
 
-// This file has all questions of the program. docs/guides/scripts.md lists them.
+// This file has all questions of the program. docs/reference/scripts.md lists them.
 //
 // A question that is added to a command after its release must use ConfirmBriefly or AskBriefly. Any other would stop the scripts that
 // people have started from a terminal.

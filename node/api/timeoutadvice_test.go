@@ -57,6 +57,21 @@ func TestNoTimeoutIsSuggestedThatATaskMayExceed(t *testing.T) {
 	}
 }
 
+func TestNoTimeoutIsSuggestedThatARunningTaskHasExceeded(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: naps\nshards: 2\nrun: nap\n")
+	c.run("n1", id, 0, 0)
+	c.confirm("n1", c.grant("n1", id, 0, 1)[0])
+	var early, late apitype.JobView
+	c.get("/v1/jobs/naps").ok(&early)
+	c.do(6 * task.Second)
+	c.do(6 * task.Second)
+	c.get("/v1/jobs/naps").ok(&late)
+	if early.SuggestedTimeout == nil || late.SuggestedTimeout != nil || late.Stages[0].SuggestedTimeout != nil {
+		t.Errorf("at the start it suggests %v, and after 12 s %v", early.SuggestedTimeout, late.SuggestedTimeout)
+	}
+}
+
 func TestTimedOutTasksAreNamedBesideACancelledOne(t *testing.T) {
 	c := newCluster(t)
 	c.registerAt(fsm.Level)

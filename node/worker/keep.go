@@ -40,7 +40,7 @@ func maySave(stage *task.StageSpec) bool {
 func (w *Worker) KeptTasks() (count int) {
 	for _, h := range w.cfg.Runner.Held() {
 		waitsForSlot := h.Enqueued && h.Ran == 0
-		if h.Running && !waitsForSlot {
+		if h.Running && !h.Ended && !waitsForSlot {
 			count++
 		}
 	}

@@ -232,8 +232,15 @@ func (r *Runner) open() error {
 		if a.record.Target != 0 {
 			r.endWithTarget(a)
 		}
-		r.held = append(r.held, Held{Assignment: a.assignment, Deadlines: a.deadlines, Running: !a.ended || a.savesFiles(), Ran: a.ran, FrozenAt: a.frozenAt,
-			Enqueued: a.record.Enqueued})
+		r.held = append(r.held, Held{
+			Assignment: a.assignment,
+			Deadlines:  a.deadlines,
+			Running:    !a.ended || a.savesFiles(),
+			Ended:      a.ended,
+			Ran:        a.ran,
+			FrozenAt:   a.frozenAt,
+			Enqueued:   a.record.Enqueued,
+		})
 	}
 	r.wg.Go(func() { r.setups.run(setupRuns) })
 	r.wg.Go(r.containers.run)
@@ -374,6 +381,7 @@ type Held struct {
 	Assignment task.Assignment
 	Deadlines  task.Deadlines
 	Running    bool        // the task still runs, or its results are being saved
+	Ended      bool        // its program has ended, so at most its files are left to save
 	Ran        task.Millis // how long the task has run, without frozen time
 	FrozenAt   task.Boot   // 0 unless the task is frozen
 	Enqueued   bool        // the attempt was passed to Enqueue

@@ -158,6 +158,9 @@ func (w workload) hints() []string {
 	}
 	const stopJob = " · to stop a job: "
 	cancel := paste.Command("lanjobs cancel ID")
+	if w.isLive { // people ask for these columns because one task looks wrong
+		return []string{"To look at one task: " + paste.Command("lanjobs show ID/STAGE/N") + " · if it hangs: " + paste.Command("lanjobs help stuck")}
+	}
 	switch n := w.node; {
 	case n == nil:
 		return []string{"To get a machine back: " + paste.Command("lanjobs node yield NODE --for 2h") + stopJob + cancel}

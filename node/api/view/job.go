@@ -68,7 +68,7 @@ func (v *View) JobDetails(j *fsm.Job) apitype.JobView {
 	out := v.JobView(j)
 	out.Ahead, out.Beside = queuePosition(v.State, j)
 	out.Followers = v.allFollowers(j)
-	addRunTimes(&out, j)
+	addRunTimes(&out, j, v.Clock)
 	addOverruns(&out, j)
 	v.addRepeats(&out, j)
 	addReruns(&out, j)

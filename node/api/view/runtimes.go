@@ -59,18 +59,18 @@ func suggestTimeout(p99 task.Millis) float64 {
 }
 
 // addRunTimes adds the run times of a job's shards to its view. It suggests no timeout that some task may exceed.
-func addRunTimes(out *apitype.JobView, j *fsm.Job) {
+func addRunTimes(out *apitype.JobView, j *fsm.Job, now task.Instant) {
 	var all []task.Millis
 	var slowest float64
-	var longestCut task.Millis
+	var longestUnfinished task.Millis
 	var allHidden []hiddenWork
 	isInDoubt := false
 	for i := range j.Stages {
 		times := runTimes(&j.Stages[i], maxSample)
-		hidden := hiddenWorkOf(&j.Stages[i])
+		hidden := hiddenWorkOf(&j.Stages[i], now)
 		all = append(all, times...)
 		allHidden = append(allHidden, hidden)
-		longestCut = max(longestCut, hidden.longestCut)
+		longestUnfinished = max(longestUnfinished, hidden.longestUnfinished)
 		st := &out.Stages[i]
 		st.TimedOut = hidden.timedOut.Len
 		st.P50Seconds, st.P99Seconds, st.SuggestedTimeout = spread(times)
@@ -86,7 +86,7 @@ func addRunTimes(out *apitype.JobView, j *fsm.Job) {
 	nameTimedOut(out, allHidden)
 	out.P50Seconds, out.P99Seconds, _ = spread(all)
 	// The job's timeout is for all stages, also for one in which every task has timed out.
-	if !isInDoubt && slowest > longestCut.Seconds() {
+	if !isInDoubt && slowest > longestUnfinished.Seconds() {
 		out.SuggestedTimeout = &slowest
 	}
 }

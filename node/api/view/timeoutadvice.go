@@ -12,13 +12,13 @@ import (
 // hiddenWork is what the run times of a stage's successful attempts leave out. It can make a suggested timeout too short.
 type hiddenWork struct {
 	hasResumed   bool         // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
-	longestCut   task.Millis  // the longest attempt that a timeout has stopped
+	longestUnfinished   task.Millis  // the longest attempt that still runs, or that a timeout has stopped
 	timedOut     task.Numbers // the shards that have failed or wait because their last attempt timed out
 	hasCancelled bool         // somebody has cancelled a single shard
 }
 
 // hiddenWorkOf reads every shard of a stage, because a sample would miss the one slow item.
-func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
+func hiddenWorkOf(st *fsm.Stage, now task.Instant) (w hiddenWork) {
 	if st.State == task.StageWaiting {
 		return w
 	}
@@ -27,6 +27,9 @@ func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
 		if sh.State == task.ShardFailed && sh.WasCancelled() {
 			w.hasCancelled = true
 		}
+		if sh.State == task.ShardRunning {
+			w.longestUnfinished = max(w.longestUnfinished, sh.Worked(now))
+		}
 		history := sh.History()
 		if len(history) == 0 {
 			continue
@@ -34,7 +37,7 @@ func hiddenWorkOf(st *fsm.Stage) (w hiddenWork) {
 		w.hasResumed = w.hasResumed || mayHaveResumed(sh)
 		for i := range history {
 			if a := &history[i]; a.Outcome.End == task.EndTimeout {
-				w.longestCut = max(w.longestCut, cmp.Or(a.Outcome.RunMillis, a.Ended.Sub(a.Granted)))
+				w.longestUnfinished = max(w.longestUnfinished, cmp.Or(a.Outcome.RunMillis, a.Ended.Sub(a.Granted)))
 			}
 		}
 		isUnfinished := sh.State == task.ShardFailed || sh.State == task.ShardPending
@@ -75,5 +78,5 @@ func nameTimedOut(out *apitype.JobView, hidden []hiddenWork) {
 
 // refutes reports whether a timeout of so many seconds may be too short for the stage.
 func (w hiddenWork) refutes(seconds float64) bool {
-	return w.hasResumed || w.longestCut.Seconds() >= seconds
+	return w.hasResumed || w.longestUnfinished.Seconds() >= seconds
 }

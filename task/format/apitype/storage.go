@@ -16,7 +16,7 @@ type StorageView struct {
 
 // StoredKind is what a machine stores of one kind.
 type StoredKind struct {
-	Kind    string `json:"kind"` // see docs/guides/storage.md; later versions may add kinds
+	Kind    string `json:"kind"` // see docs/reference/storage.md; later versions may add kinds
 	Files   int    `json:"files"`
 	Bytes   int64  `json:"bytes"`
 	FreedBy string `json:"freed_by"` // for people
