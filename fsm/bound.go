@@ -266,7 +266,7 @@ func (s *State) roomHint() string {
 	if j := largest[0]; j != nil {
 		ways = append(ways, fmt.Sprintf("The largest unfinished job is %s. Wait for it, or: %s", describe(j), paste.Command("lanjobs cancel %s", j.ID)))
 	}
-	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and shard keys take room too: "+paste.Command("lanjobs schedule ls")), " ")
+	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and the keys of shard_key take room too: "+paste.Command("lanjobs schedule ls")), " ")
 }
 
 // pauseIfFull pauses a job whose failed attempts have filled the ledger. Reports of failures cannot be refused, so only a pause ends the growth.

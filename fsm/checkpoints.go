@@ -56,7 +56,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	}
 	old := e.sh.extra()
 	if e.spec.Size > 0 || old.Taken != nil {
-		return refuse(task.ErrInvalid, "For checkpoints within an item, give each shard one item.", "a shard with several items has no checkpoints: it resumes at the current item")
+		return refuse(task.ErrInvalid, "For checkpoints within an item, give each task one item.", "a task with several items has no checkpoints: it resumes at the current item")
 	}
 	if c.Files != nil && len(e.spec.CheckpointFiles) == 0 {
 		return refuse(task.ErrInvalid, "", "stage %s cannot save files with a checkpoint: the job file does not set checkpoint_files for it", e.spec.Name)

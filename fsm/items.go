@@ -51,9 +51,9 @@ func (c *Next) apply(s *State) Result {
 	}
 	switch {
 	case !ranged:
-		return refuse(task.ErrInvalid, "Add size to shards.", "each shard of stage %s has only one item", e.spec.Name)
+		return refuse(task.ErrInvalid, "Add size to shards.", "each task of stage %s has only one item", e.spec.Name)
 	case x.Checkpoint.Seq > 0:
-		return refuse(task.ErrInvalid, "Use only one of them.", "this shard has a checkpoint, but lanjobs task next keeps its position itself")
+		return refuse(task.ErrInvalid, "Use only one of them.", "this task has a checkpoint, but lanjobs task next keeps its position itself")
 	case at < r.Start || at > want:
 		return refuse(task.ErrInvalid, "", "the task asks for position %d, but %d is next", at, want)
 	case at < want || at == r.End:
@@ -187,7 +187,7 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 		d.Delivered = x.Delivered
 	})
 	done.move(task.ShardSucceeded)
-	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
+	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in task " + itoa(e.k)})
 }
 
 // printsAgain reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and

@@ -168,12 +168,12 @@ func (c *Grant) apply(s *State) Result {
 	}
 	for i := 1; i < len(c.Shards); i++ {
 		if c.Shards[i] <= c.Shards[i-1] { // shards must be sorted, because the audit log stores them and their fences as ranges
-			return refuse(task.ErrInvalid, "", "the shard numbers to lease are not in ascending order")
+			return refuse(task.ErrInvalid, "", "the task numbers to lease are not in ascending order")
 		}
 	}
 	j := s.Jobs.Get(c.Job)
 	if j == nil || j.State.Final() || c.Stage < 0 || c.Stage >= len(j.Stages) || j.Stops(c.Stage) {
-		return refuse(task.ErrConflict, "", "job %s has no shards that can start", c.Job)
+		return refuse(task.ErrConflict, "", "job %s has no tasks that can start", c.Job)
 	}
 	e := s.edit(j.Seq).stage(c.Stage)
 	fences := make([]task.Fence, len(c.Shards))
@@ -373,7 +373,7 @@ func (s *State) holder(ref task.ShardRef, fence task.Fence, what string) (shardE
 // refuseStale logs the use of an outdated fence and returns the error for it. from is the node that sent the fence, if known.
 func (s *State) refuseStale(ref task.ShardRef, fence task.Fence, from task.NodeID, what string) *task.Problem {
 	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clipID(ref.Job), Shards: itoa(ref.Shard), Fence: fence, Execution: fence.Execution(),
-		Node: clipID(from), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the shard"}
+		Node: clipID(from), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the task"}
 	if j := s.Jobs.Get(ref.Job); j != nil && ref.Stage >= 0 && ref.Stage < len(j.Stages) {
 		ev.JobName, ev.Stage = j.Spec.Name, j.Spec.Stages[ref.Stage].Name
 	}

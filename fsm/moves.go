@@ -23,11 +23,11 @@ func (*MoveShard) Needs() task.Feature { return task.Speeds }
 func (c *MoveShard) apply(s *State) Result {
 	l := s.Leases.Get(c.Fence)
 	if l == nil {
-		return refuse(task.ErrConflict, "", "the shard cannot move because its lease has ended")
+		return refuse(task.ErrConflict, "", "the task cannot move because its lease has ended")
 	}
 	e := s.editLeased(l)
 	if e.spec.Broadcast {
-		return refuse(task.ErrConflict, "", "the shard of a broadcast cannot move to another machine")
+		return refuse(task.ErrConflict, "", "the task of a broadcast cannot move to another machine")
 	}
 	move := e.sh.Move()
 	if move.Stopped == c.Fence || move.Asked == c.Fence && !c.Stop {

@@ -29,8 +29,8 @@ func (o *Outputs) Of(shard int) ([]task.KV, *task.Problem) {
 	if earlier := o.done[by][key]; earlier != nil {
 		return earlier.Outputs(), nil
 	}
-	return nil, problemf(task.ErrNotFound, "Change the stage's shard_key, so that its shards run again. Keep retain at least as long as key_window.",
-		"shard %d of stage %s was skipped because job %s had done it (shard_key %q), and that job's outputs are no longer stored", shard, o.job.Spec.Stages[o.stage].Name, by, key)
+	return nil, problemf(task.ErrNotFound, "Change the stage's shard_key, so that its tasks run again. Keep retain at least as long as key_window.",
+		"task %d of stage %s was skipped because job %s had done it (shard_key %q), and that job's outputs are no longer stored", shard, o.job.Spec.Stages[o.stage].Name, by, key)
 }
 
 // succeededByKey returns the shards of a job that have run and succeeded under a key. j may be nil.

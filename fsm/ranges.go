@@ -43,7 +43,7 @@ func (c *Cursor) apply(s *State) Result {
 		return refuse(task.ErrInvalid, "", "stage %s has no range", e.spec.Name)
 	}
 	if c.Cursor < r.Start || c.Cursor > r.End {
-		return refuse(task.ErrInvalid, "", "the reported position %d is outside the shard's range, %d up to %d", c.Cursor, r.Start, r.End)
+		return refuse(task.ErrInvalid, "", "the reported position %d is outside the task's range, %d up to %d", c.Cursor, r.Start, r.End)
 	}
 	x := e.sh.extra()
 	if x.HasCursor && c.Cursor <= x.Cursor {
@@ -111,7 +111,7 @@ func (e shardEdit) divide(keep, give task.ShardRange) shardEdit {
 	e.change(func(x *Extra) { x.Range = &keep })
 	fresh.change(func(x *Extra) { x.Range = &give })
 	e.emit(task.EventShardSplit, task.Event{To: itoa(part),
-		Reason: "the range from " + strconv.FormatInt(give.Start, 10) + " up to " + strconv.FormatInt(give.End, 10) + " moved to the new shard " + itoa(part)})
+		Reason: "the range from " + strconv.FormatInt(give.Start, 10) + " up to " + strconv.FormatInt(give.End, 10) + " moved to the new task " + itoa(part)})
 	return fresh
 }
 
@@ -129,14 +129,14 @@ type SplitShard struct {
 func (c *SplitShard) apply(s *State) Result {
 	l := s.Leases.Get(c.Fence)
 	if l == nil || l.Ref != c.Ref {
-		return refuse(task.ErrConflict, "", "the shard cannot be split because its lease has ended")
+		return refuse(task.ErrConflict, "", "the task cannot be split because its lease has ended")
 	}
 	j := s.Jobs.BySeq(l.Seq)
 	if j.Shard(c.Ref.Stage, c.Ref.Shard).extra().SplitWanted {
 		return Result{Existed: true}
 	}
 	if _, ok := j.Splittable(c.Ref.Stage, c.Ref.Shard); !ok {
-		return refuse(task.ErrConflict, "", "shard %d of job %s cannot be split: its task has not reported progress, or too little work is left", c.Ref.Shard, j.ID)
+		return refuse(task.ErrConflict, "", "task %d of job %s cannot be split: it has not reported progress, or too little work is left", c.Ref.Shard, j.ID)
 	}
 	if e := s.editLeased(l); e.sh.Extra.Taken != nil { // its task starts nothing that it was not given
 		e.split()

@@ -15,7 +15,7 @@ func (e shardEdit) putReports(files []task.File) *task.Problem {
 	case len(e.spec.Reports) == 0:
 		return problemf(task.ErrInvalid, "", "stage %s cannot save reports: the job file does not set \"reports\" for it", e.spec.Name)
 	case x.reportCount()+added > task.MaxResults || e.st.results.reports+added > task.MaxFiles:
-		return problemf(task.ErrTooLarge, "", "a shard may have %d reports, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
+		return problemf(task.ErrTooLarge, "", "a task may have %d reports, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
 	}
 	if problem := e.s.checkSpace(filesWeight(all) - filesWeight(x.Reports)); problem != nil {
 		return problem

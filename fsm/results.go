@@ -106,6 +106,7 @@ func (e shardEdit) putFailed(files []task.File) *task.Problem {
 	}
 	total := e.st.results.failed + len(files) - len(old)
 	if len(e.spec.Results) == 0 || len(files) > task.MaxResults || total > task.MaxFiles {
+		// The files of a cancelled attempt can put this sentence into the state, so it is fixed like those of reasons.go.
 		return problemf(task.ErrTooLarge, "", "a stage with results keeps up to %d files of failed tasks, and %d for each shard", task.MaxFiles, task.MaxResults)
 	}
 	if problem := e.s.checkSpace(filesWeight(files) - filesWeight(old)); problem != nil {
@@ -127,7 +128,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 	if finished := e.sh.extra().finished().Results; finished != nil {
 		for _, f := range files {
 			if earlier, found := FindFile(finished, f.Name); found && earlier.Sum != f.Sum {
-				return problemf(task.ErrConflict, "", "two items of a shard wrote the result file %s, with different content. %s", task.ShowFile(f.Name), advice)
+				return problemf(task.ErrConflict, "", "two items of a task wrote the result file %s, with different content. %s", task.ShowFile(f.Name), advice)
 			}
 		}
 		files = mergeFiles(finished, files)
@@ -136,7 +137,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 		for _, theirs := range e.st.At(k).extra().resultLists() {
 			for _, other := range theirs {
 				if own, found := FindFile(files, other.Name); found && own.Sum != other.Sum {
-					return problemf(task.ErrConflict, "", "shard %s/%d wrote the result file %s, and so did %s/%d, with different content. %s",
+					return problemf(task.ErrConflict, "", "task %s/%d wrote the result file %s, and so did %s/%d, with different content. %s",
 						e.spec.Name, e.k, task.ShowFile(own.Name), e.spec.Name, k, advice)
 				}
 			}
@@ -144,7 +145,7 @@ func (e shardEdit) checkResults(files []task.File) *task.Problem {
 	}
 	total := e.st.results.total - e.sh.extra().resultCount() + len(files)
 	if len(files) > task.MaxResults || total > task.MaxFiles {
-		return problemf(task.ErrTooLarge, "", "a shard may have %d results, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
+		return problemf(task.ErrTooLarge, "", "a task may have %d results, and a stage %d; %s", task.MaxResults, task.MaxFiles, task.UseAnArchive)
 	}
 	return nil
 }

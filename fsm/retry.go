@@ -109,11 +109,11 @@ func (j *Job) Round() string {
 // check returns an error if the job cannot be retried now, or not in this way.
 func (c *RetryJob) check(s *State, j *Job) *task.Problem {
 	if j.Cancelling && !j.State.Final() {
-		return problemf(task.ErrConflict, "", "job %s is being cancelled: wait until its running shards have stopped", j.ID)
+		return problemf(task.ErrConflict, "", "job %s is being cancelled: wait until its running tasks have stopped", j.ID)
 	}
 	for i := range j.Stages {
 		if j.Stages[i].Stopping {
-			return problemf(task.ErrConflict, "", "stage %s of job %s is being stopped: wait until its running shards have ended", j.Spec.Stages[i].Name, j.ID)
+			return problemf(task.ErrConflict, "", "stage %s of job %s is being stopped: wait until its running tasks have ended", j.Spec.Stages[i].Name, j.ID)
 		}
 	}
 	if s.Queues.Get(j.Spec.Queue) == nil {
@@ -124,12 +124,12 @@ func (c *RetryJob) check(s *State, j *Job) *task.Problem {
 	}
 	if c.KeepFinished && c.All && c.Stage == "" && len(c.Shards) == 0 {
 		return problemf(task.ErrInvalid, "Name the stage to run again: "+paste.Command("lanjobs retry %s/STAGE --all --keep-finished", j.ID),
-			"a retry of all of job %s cannot keep finished shards", j.ID)
+			"a retry of all of job %s cannot keep finished tasks", j.ID)
 	}
 	if !c.All || j.State.Final() {
 		return nil
 	}
-	stillRuns := problemf(task.ErrConflict, "Cancel the job first, or retry only its failed shards.", "job %s is still running", j.ID)
+	stillRuns := problemf(task.ErrConflict, "Cancel the job first, or retry only its failed tasks.", "job %s is still running", j.ID)
 	if !c.rerunsByNumber() {
 		return stillRuns
 	}
@@ -221,7 +221,7 @@ func (c *RetryJob) plan(j *Job, spec *Spec, chosen [][]int) ([]retryExtent, *tas
 		canGiveWay := c.recreatesFiles(j) && st.Active() == 0 // it waits for the lost files
 		if plan[i] == retryStage && st.State == task.StageOpen && !canGiveWay {
 			return nil, problemf(task.ErrConflict, "Wait for that stage to end, or cancel the job first.",
-				"stage %s of job %s is still using the outputs of the shards to retry", j.Spec.Stages[i].Name, j.ID)
+				"stage %s of job %s is still using the outputs of the tasks to retry", j.Spec.Stages[i].Name, j.ID)
 		}
 	}
 	for i := range j.Stages {

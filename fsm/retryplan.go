@@ -88,15 +88,15 @@ func (c *RetryJob) nothingToRetry(j *Job, spec *Spec) *task.Problem {
 	}
 	hint := ""
 	if c.FromStart {
-		hint = "A shard that runs or fetches its files cannot start over. Try again in a moment, or cancel the job first: " + paste.Command("lanjobs cancel %s", j.ID)
+		hint = "A task that runs or fetches its files cannot start over. Try again in a moment, or cancel the job first: " + paste.Command("lanjobs cancel %s", j.ID)
 	}
 	if j.State.Final() {
-		hint = "To rerun the whole job, including finished shards: " + paste.Command("lanjobs retry %s --all", j.ID)
+		hint = "To rerun the whole job, including finished tasks: " + paste.Command("lanjobs retry %s --all", j.ID)
 		if spec != j.Spec {
 			hint += " --update"
 		}
 	}
-	return problemf(task.ErrConflict, hint, "nothing to retry in job %s: no failed shard", j.ID)
+	return problemf(task.ErrConflict, hint, "nothing to retry in job %s: no failed task", j.ID)
 }
 
 // firstStopping names a selected shard that was cancelled alone and still has its lease, as JOB/STAGE/N. It returns "" if there is none.

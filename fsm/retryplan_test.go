@@ -57,7 +57,7 @@ func TestSuccessfulShardsRunAgainByNumberWhileTheJobRuns(t *testing.T) {
 	l.runShards(0, 0, 0, 0)
 	l.one("j1", 0, 3)
 	l.refuses(&RetryJob{Job: "j1", All: true}, "is still running")
-	l.refuses(&RetryJob{Job: "j1", Stage: "main", Shards: rerunOf(1, 2).Shards}, "no failed shard")
+	l.refuses(&RetryJob{Job: "j1", Stage: "main", Shards: rerunOf(1, 2).Shards}, "no failed task")
 	l.refuses(rerunOf(3, 4), "still run")
 	want := &NamedShards{Succeeded: []int{1, 2}, Unfinished: []int{3, 4}}
 	if got := l.plan(rerunOf(1, 4)).Named(); !reflect.DeepEqual(got, want) {

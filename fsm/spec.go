@@ -142,7 +142,7 @@ func checkSpec(sp *task.Spec) string {
 			return "stage " + itoa(i+1) + " needs a unique name"
 		}
 		if st.Shards < 1 && !dynamic(st) || st.Shards > task.MaxShards-total {
-			return "stage " + st.Name + ": between 1 and " + itoa(task.MaxShards) + " shards are allowed in a job"
+			return "stage " + st.Name + ": between 1 and " + itoa(task.MaxShards) + " tasks are allowed in a job"
 		}
 		total += st.Shards
 		if p := checkStage(sp, i); p != "" {
@@ -160,7 +160,7 @@ func checkStage(sp *task.Spec, i int) string {
 	case outsideOf(st.Size, task.MaxShards) || st.Size > 0 && !mayHaveBatches(st):
 		return "size needs a list of items without shard_key and weights, and is at most " + itoa(task.MaxShards)
 	case len(st.Items) > 0 && st.ShardsFor(len(st.Items)) != st.Shards:
-		return "the number of items differs from the number of shards"
+		return "the number of items differs from the number of tasks"
 	case st.Parallelism < 0 || st.Parallelism > task.MaxShards:
 		return "parallelism is negative or too large"
 	case st.Lease.TTL < task.MinTTL || st.Lease.TTL > task.MaxTTL:
@@ -178,7 +178,7 @@ func checkStage(sp *task.Spec, i int) string {
 	case badDuration(retry.Initial) || badDuration(retry.Max) || badFactor || outsideOf(retry.JitterPct, 100):
 		return "the retry delays are out of bounds"
 	case outsideOf(st.Success.Percent, 100) || outsideOf(st.Success.Count, task.MaxShards):
-		return "the number or percentage of shards that must succeed is out of range"
+		return "the number or percentage of tasks that must succeed is out of range"
 	case slices.ContainsFunc(retry.ExitCodes, func(r task.ExitRule) bool {
 		return exceeds32Bits(r.From) || exceeds32Bits(r.To) || !slices.Contains(task.ExitMeanings, r.Means)
 	}):
@@ -268,11 +268,11 @@ func checkShards(sp *task.Spec, i int) string {
 	case ways > 1:
 		return "a stage may set only one of items, shards_from, range and broadcast"
 	case dynamic(st) && st.Shards != 0:
-		return "a stage with shards_from or broadcast cannot set a number of shards"
+		return "a stage with shards_from or broadcast cannot set a number of tasks"
 	case st.Range != nil && !hasValidRange(st):
-		return "the range is invalid or does not match the number of shards"
+		return "the range is invalid or does not match the number of tasks"
 	case len(st.Weights) > 0 && len(st.Weights) != st.Shards:
-		return "the number of weights differs from the number of shards"
+		return "the number of weights differs from the number of tasks"
 	case slices.ContainsFunc(st.Weights, func(w int) bool { return w < 0 || w > task.MaxWeight }):
 		return "each weight must be from 0 to " + itoa(task.MaxWeight)
 	case len(st.ShardKey) > maxKeyLength:

@@ -46,7 +46,7 @@ func checkOutput(kv task.KV) *task.Problem {
 
 func checkOutputs(kvs []task.KV) *task.Problem {
 	if !fits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
-		return task.NewProblem(task.ErrTooLarge, "a shard may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
+		return task.NewProblem(task.ErrTooLarge, "a task may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
 	}
 	return nil
 }

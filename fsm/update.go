@@ -40,7 +40,7 @@ func (c *RetryJob) updatedSpec(s *State, j *Job, data string) (*Spec, *task.Prob
 	for i := range j.Stages {
 		if key := changedKeyInUse(&j.Spec.Stages[i], &spec.Stages[i], j.Stages[i].Active()); key != "" {
 			return nil, problemf(task.ErrConflict, "Wait until they have ended, or stop them: "+paste.Command("lanjobs cancel %s", j.ID),
-				"%s cannot change while shards of stage %s of job %s are running. Nothing was changed.", key, spec.Stages[i].Name, j.ID)
+				"%s cannot change while tasks of stage %s of job %s are running. Nothing was changed.", key, spec.Stages[i].Name, j.ID)
 		}
 	}
 	if spec.Notify != j.Spec.Notify {

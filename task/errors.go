@@ -5,7 +5,7 @@ import "errors"
 // Errors that callers check for. A Problem carries them between machines.
 var (
 	// ErrStaleFence means that a request was refused because the lease of its fence has ended.
-	ErrStaleFence = errors.New("lease lost: another execution may own this shard")
+	ErrStaleFence = errors.New("lease lost: another execution may own this task")
 	// ErrNotFound means that a job, stage, shard or node does not exist.
 	ErrNotFound = errors.New("not found")
 	// ErrConflict means that a request contradicts the stored state, for example by reusing an idempotency key for a different job.

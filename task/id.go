@@ -106,13 +106,13 @@ func ParseRef(s string) (Ref, error) {
 	if hasAttempt {
 		n, err := strconv.Atoi(attempt)
 		if err != nil || n < 1 {
-			return r, fmt.Errorf("attempt %q in %q must be a number, 1 or higher (write JOB/STAGE/SHARD#1)", attempt, s)
+			return r, fmt.Errorf("attempt %q in %q must be a number, 1 or higher (write JOB/STAGE/N#1)", attempt, s)
 		}
 		r.Attempt = n
 	}
 	parts := strings.Split(body, "/")
 	if parts[0] == "" || len(parts) > 3 {
-		return r, fmt.Errorf("%q is not JOB, JOB/STAGE or JOB/STAGE/SHARD", s)
+		return r, fmt.Errorf("%q is not JOB, JOB/STAGE or JOB/STAGE/N", s)
 	}
 	r.Job = parts[0]
 	if len(parts) > 1 {
@@ -139,7 +139,7 @@ func ParseRanges(s string) ([]Range, error) {
 			b, err = strconv.Atoi(last)
 		}
 		if err != nil || a < 0 || b < a {
-			return nil, fmt.Errorf("shards %q: write numbers and ranges as 3,7,10-19", part)
+			return nil, fmt.Errorf("tasks %q: write numbers and ranges as 3,7,10-19", part)
 		}
 		out = append(out, Range{a, b})
 	}

@@ -119,7 +119,7 @@ func (s *StageSpec) cannotBecome(to *StageSpec) string {
 		differs("the header of the table", orNil(s.Columns), orNil(to.Columns)),
 		OtherItems(s.Items, to.Items),
 		changed("shards.range or its size", s.Range, to.Range),
-		differs("the number of shards", s.Shards, to.Shards),
+		differs("the number of tasks", s.Shards, to.Shards),
 		changed("shards.weights", orNil(s.Weights), orNil(to.Weights)),
 		differs("shards.weights", s.WeightColumn, to.WeightColumn),
 		differs("shard_key", s.ShardKey, to.ShardKey),

@@ -56,7 +56,7 @@ func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apity
 		return nil, err
 	}
 	if len(list.Items) == 0 && selects && !q.flag("partial") {
-		return nil, task.NewProblem(task.ErrNotFound, "the selected shards have no results.", "")
+		return nil, task.NewProblem(task.ErrNotFound, "the selected tasks have no results.", "")
 	}
 	first := map[string]*apitype.ResultView{}
 	for i := range list.Items {

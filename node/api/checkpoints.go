@@ -83,7 +83,7 @@ func (h *wholeJobHandlers) holdCheckpoint(ctx context.Context, q *request) (*api
 			return nil, err
 		}
 		if len(list.Items) != 1 {
-			return nil, task.NewProblem(task.ErrNotFound, "this shard has no checkpoint with files.", "A task that has succeeded keeps only its results.")
+			return nil, task.NewProblem(task.ErrNotFound, "this task has no checkpoint with files.", "A task that has succeeded keeps only its results.")
 		}
 		last := &list.Items[0]
 		err := h.files.protect(ctx, last.Files, check)

@@ -229,7 +229,7 @@ func (h *eventHandlers) filter(q *request) observe.Filter {
 		f.Shards = selected.Shards
 	}
 	if len(f.Shards) > maxValues {
-		q.fail(invalidf("the event filter has more than %d ranges of shards", maxValues))
+		q.fail(invalidf("the event filter has more than %d ranges of tasks", maxValues))
 	}
 	h.views.Ledger.Read(func(s *fsm.State) {
 		if f.Job != "" {

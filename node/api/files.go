@@ -259,7 +259,7 @@ func (h *fileHandlers) result(ctx context.Context, q *request) (*apitype.ResultV
 		return nil, err
 	}
 	if len(list.Items) == 0 {
-		return nil, task.NewProblem(task.ErrNotFound, "this shard has no result "+view.Quote(q.value("name")), "")
+		return nil, task.NewProblem(task.ErrNotFound, "this task has no result "+view.Quote(q.value("name")), "")
 	}
 	return &list.Items[0], nil
 }

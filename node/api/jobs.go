@@ -79,11 +79,11 @@ func (h *jobHandlers) previewRetry(_ context.Context, q *request, b apitype.Retr
 // retryCommand checks the body of a retry, and returns its command without the job.
 func retryCommand(q *request, b apitype.RetryBody) (*fsm.RetryJob, error) {
 	if b.All && b.Dead {
-		return nil, view.Invalid("the retry options all and dead exclude each other", "without either option, only failed shards are retried")
+		return nil, view.Invalid("the retry options all and dead exclude each other", "without either option, only failed tasks are retried")
 	}
 	for _, r := range b.Shards {
 		if r.First < 0 || r.Last < r.First {
-			return nil, invalidf("shards %d-%d is not a range", r.First, r.Last)
+			return nil, invalidf("tasks %d-%d is not a range", r.First, r.Last)
 		}
 	}
 	corrected := &submission{}
@@ -116,7 +116,7 @@ func correctedSpec(b apitype.RetryBody) *task.Spec {
 // canRetry checks that the stage and shards named in a retry exist.
 func canRetry(j *fsm.Job, b *apitype.RetryBody) error {
 	if len(b.Shards) > 0 && b.Stage == "" && len(j.Stages) > 1 {
-		return invalidf("job %s has %d stages: say which stage the shards belong to", j.ID, len(j.Stages))
+		return invalidf("job %s has %d stages: say which stage the tasks belong to", j.ID, len(j.Stages))
 	}
 	stage, last := cmp.Or(b.Stage, j.Spec.Stages[0].Name), -1
 	for _, r := range b.Shards {

@@ -147,7 +147,7 @@ func TestCancel(t *testing.T) {
 	c.confirm("n3", c.grant("n3", "j7k3q9", 0, 0)...)
 	var j apitype.JobView
 	c.ask("DELETE", "/v1/jobs/hello?reason=wrong+file&grace=10", "").ok(&j)
-	if j.Reason != "wrong file" || j.Shards.Cancelled != 2 || j.State != task.JobRunning || j.Note != "is being cancelled: 1 shard to stop" {
+	if j.Reason != "wrong file" || j.Shards.Cancelled != 2 || j.State != task.JobRunning || j.Note != "is being cancelled: 1 task to stop" {
 		t.Errorf("%+v", j)
 	}
 	if got := c.state.Jobs.Get("j7k3q9"); got.CancelGrace != 10*task.Second {
@@ -168,8 +168,8 @@ func TestRetry(t *testing.T) {
 		t.Errorf("%+v", j)
 	}
 	c.ask("POST", "/v1/jobs/score/retry", `{"stage":"mian"}`).problem(404, "not_found", `no stage "mian". Did you mean "main"? | The job's stages: main`)
-	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":0,"last":1}]}`).problem(409, "conflict", "no failed shard")
-	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":2,"last":3}]}`).problem(404, "not_found", "j7k3q9/main/3 does not exist: the stage has shards 0 to 2")
+	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":0,"last":1}]}`).problem(409, "conflict", "no failed task")
+	c.ask("POST", "/v1/jobs/score/retry", `{"shards":[{"first":2,"last":3}]}`).problem(404, "not_found", "j7k3q9/main/3 does not exist: the stage has tasks 0 to 2")
 	c.ask("POST", "/v1/jobs/score/retry", `{"dead":true}`, transport.HeaderRequestID, "q").ok(&j)
 	if j.State != task.JobRunning || j.Shards.Pending != 1 {
 		t.Errorf("%+v", j)

@@ -118,7 +118,7 @@ func (c *cluster) addTroubles(thesis task.JobID) {
 	c.do(0, &fsm.FinishNotification{Channel: "old-hook", Problem: "hooks.example answered 410 Gone"})
 	for _, a := range []task.Alert{
 		{Rule: "machine_silent", Subject: "node=pc-win", Severity: task.SeverityLow, Text: "pc-win is silent"},
-		{Rule: "job_failed", Subject: "job=thesis", Severity: task.SeverityLow, Text: "thesis failed: 1 of 3 shards of main, exit 3 on pc-win", Job: thesis},
+		{Rule: "job_failed", Subject: "job=thesis", Severity: task.SeverityLow, Text: "thesis failed: 1 of 3 tasks of main, exit 3 on pc-win", Job: thesis},
 		{Rule: "job_failed", Subject: "job=backup", Severity: task.SeverityHigh, Text: "backup failed: exit 1 on nas", Job: c.state.Schedules.Get("backup").LastJob},
 	} {
 		a.Since = task.MomentOf(noon.Add(-away))

@@ -80,7 +80,7 @@ func TestLogOfAnAttempt(t *testing.T) {
 		t.Errorf("asked %+v", asked)
 	}
 	c.get(logPath+"3/log").problem(404, "not_found", "has had 2 attempts so far.")
-	c.get("/v1/jobs/hello/shards/main/7/attempts/0/log").problem(404, "not_found", "j7k3q9/main/7 does not exist: the stage has shards 0 to 0.")
+	c.get("/v1/jobs/hello/shards/main/7/attempts/0/log").problem(404, "not_found", "j7k3q9/main/7 does not exist: the stage has tasks 0 to 0.")
 	c.get("/v1/jobs/hello/shards/mian/0/attempts/0/log").problem(404, "not_found", `Did you mean "main"?`)
 	c.exit("n3", "j7k3q9", 0, 0, 2, task.Outcome{End: task.EndExited})
 	if a := c.get(logPath + "0/log").ok(nil); a.header.Get(transport.HeaderLogAttempt) != "x2" {

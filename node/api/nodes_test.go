@@ -66,7 +66,7 @@ func TestDrainAndResume(t *testing.T) {
 	}
 	var w apitype.List[apitype.WhyView]
 	c.get("/v1/jobs/hello/why").ok(&w)
-	if len(w.Items) != 1 || w.Items[0].Shards != "0-1" || !strings.HasPrefix(w.Items[0].Why, "nas is draining: the shard will be stopped in 1m30s") {
+	if len(w.Items) != 1 || w.Items[0].Shards != "0-1" || !strings.HasPrefix(w.Items[0].Why, "nas is draining: the task will be stopped in 1m30s") {
 		t.Errorf("%+v", w.Items)
 	}
 	n = apitype.NodeView{}

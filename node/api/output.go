@@ -58,7 +58,7 @@ func (h *wholeJobHandlers) output(w http.ResponseWriter, q *request) (err error)
 		return err
 	case o.shards > 0 || o.partial || o.anyState:
 	case q.query.Has("shards"):
-		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("job %s has no shard %s.", o.job.ID, view.Quote(q.query.Get("shards"))), "")
+		return task.NewProblem(task.ErrNotFound, fmt.Sprintf("job %s has no task %s.", o.job.ID, view.Quote(q.query.Get("shards"))), "")
 	case o.job.State != task.JobSucceeded:
 		return notSucceeded(&o.job)
 	}
@@ -135,7 +135,7 @@ func (o *jobOutput) refuseGap(r *apitype.OutputRecord) error {
 	}
 	switch {
 	case r.Cause == apitype.CauseDropped:
-		return missing(task.ErrConflict, "Raise keep_output in the job file, or let the task write a file and name that in results. To leave this shard out, select the others with shards=.")
+		return missing(task.ErrConflict, "Raise keep_output in the job file, or let the task write a file and name that in results. To leave this task out, select the others with shards=.")
 	case r.Cause == apitype.CauseUnreadable:
 		return missing(task.ErrNoLeader, "Repeat the request when the machine is back.")
 	case o.partial:

@@ -51,7 +51,7 @@ func TestOutputHasTheLastAttemptsInOrder(t *testing.T) {
 	for _, at := range []*cluster{c, follower(t, c)} {
 		at.get("/v1/jobs/hello/output").is("x3 stdout;x4 stdout;x1 stdout;")
 		at.get("/v1/jobs/hello/output?stream=stderr&shards=1-2").is("x4 stderr;x1 stderr;")
-		at.get("/v1/jobs/hello/output?shards=3").problem(404, "not_found", `has no shard "3"`)
+		at.get("/v1/jobs/hello/output?shards=3").problem(404, "not_found", `has no task "3"`)
 		at.get("/v1/jobs/hello/output?stage=mian").problem(404, "not_found", `Did you mean "main"?`)
 		at.get("/v1/jobs/hello/output?state=good").problem(400, "invalid", "not known")
 	}

@@ -87,12 +87,12 @@ func TestParameters(t *testing.T) {
 		"/v1/jobs?x=%zz":                                            "the query cannot be read",
 		"/v1/jobs?consistency=strong":                               "consistency",
 		"/v1/jobs/hello/spec?format=xml":                            "format",
-		"/v1/jobs/hello/shards?shards=1-x":                          `shards "1-x"`,
+		"/v1/jobs/hello/shards?shards=1-x":                          `tasks "1-x"`,
 		"/v1/jobs/hello/shards?state=dead":                          `state "dead" is not known`,
 		"/v1/jobs/hello/shards?after=-1.0":                          "previous page",
 		"/v1/jobs?after=-5-j7k3q9":                                  "previous page",
 		"/v1/jobs/hello/shards?after=x":                             "previous page",
-		"/v1/jobs/hello/shards/main/x/attempts/0/log":               `shard "x" is not a number`,
+		"/v1/jobs/hello/shards/main/x/attempts/0/log":               `task "x" is not a number`,
 		"/v1/jobs/hello/shards/main/0/attempts/-1/log":              `attempt "-1" is not a number`,
 		"/v1/jobs/hello/shards/main/0/attempts/0/log?stream=in":     `stream "in"`,
 		"/v1/jobs/hello/shards/main/0/attempts/0/log?from=-5":       `from "-5"`,
@@ -101,7 +101,7 @@ func TestParameters(t *testing.T) {
 		"/v1/events?from=x":                                         `from "x"`,
 		"/v1/events?after=x":                                        "previous page",
 		"/v1/events?job=//":                                         "is not JOB",
-		"/v1/events?shards=b":                                       `shards "b"`,
+		"/v1/events?shards=b":                                       `tasks "b"`,
 		"/v1/events?follow=perhaps":                                 "follow",
 	} {
 		c.get(path).problem(400, "invalid", words)

@@ -43,7 +43,7 @@ func (h *shardHandlers) get(_ context.Context, q *request) (*apitype.ShardView, 
 func (q *request) shardNumber() int {
 	n, err := strconv.Atoi(q.value("n"))
 	if err != nil {
-		q.fail(invalidf("shard %s is not a number", view.Quote(q.value("n"))))
+		q.fail(invalidf("task %s is not a number", view.Quote(q.value("n"))))
 	}
 	return n
 }

@@ -202,7 +202,7 @@ func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 		{"shell: zsh", "no machine can run it now: none has the shell zsh: mini-1 has bash, sh; nas has none (likewise pc-win)"},
 		{"shell: bash", ""},
 		{"shell: auto", ""},
-		{"resources: {disk: 40Gi}", "no machine can run it now: mini-1 is too small: the shard asks for disk 40 GiB, and the machine offers 39.1 GiB (of 48.8 GiB free, 20 % stays free) (likewise mini-2, nas, pc-win)"},
+		{"resources: {disk: 40Gi}", "no machine can run it now: mini-1 is too small: the task asks for disk 40 GiB, and the machine offers 39.1 GiB (of 48.8 GiB free, 20 % stays free) (likewise mini-2, nas, pc-win)"},
 		{"resources: {disk: 39Gi}", ""},
 	} {
 		c := newCluster(t)

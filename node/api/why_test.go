@@ -68,7 +68,7 @@ main/: waiting for a free slot`)
 	if got := c.why("hello/why"); !strings.Contains(got, "nas: is draining [lanjobs node resume nas]") {
 		t.Errorf("%s", got)
 	}
-	c.wantWhy("filler/why", "main/0-1: nas is draining: the shard is being stopped and will run again elsewhere")
+	c.wantWhy("filler/why", "main/0-1: nas is draining: the task is being stopped and will run again elsewhere")
 	c.get("/v1/jobs/hello/why?stage=x").problem(404, "not_found", "The job's stages: main")
 	if got := c.why("hello/why?shards=1"); !strings.HasPrefix(got, "main/1 mini-1") {
 		t.Errorf("%s", got)
@@ -78,7 +78,7 @@ main/: waiting for a free slot`)
 func TestWhyOfEachState(t *testing.T) {
 	c := newCluster(t)
 	c.submit(transcode)
-	c.wantWhy("transcode/why?stage=merge", "merge/0: waits for stage segments (0 of 8 shards done)")
+	c.wantWhy("transcode/why?stage=merge", "merge/0: waits for stage segments (0 of 8 tasks done)")
 	c.run("n3", "j7k3q9", 0, 0)
 	c.wantWhy("transcode/why?stage=init", "")
 	c.fail("n4", "j7k3q9", 1, 0, 1)
@@ -97,7 +97,7 @@ func TestWhyOfEachState(t *testing.T) {
 	c.lead(100 * time.Second)
 	c.wantWhy("transcode/why?stage=segments&shards=0", "segments/0: nas has not renewed its lease for 1m40s: another machine takes over in 3m20s")
 	c.do(0, &fsm.CancelJob{Job: "j7k3q9"})
-	c.wantWhy("transcode/why", "segments/0: nas is stopping the shard (cancelled)")
+	c.wantWhy("transcode/why", "segments/0: nas is stopping the task (cancelled)")
 
 	c.submit("name: score\nretry: {attempts: 1}\nrun: echo\n")
 	c.fail("n4", "j7k2xz", 0, 0, 64)
@@ -133,8 +133,8 @@ func TestWhyAShardWaitsForAMachineThatIsQuiet(t *testing.T) {
 	c.wantWhy("m/why", `
 main/1 mini-1: does not meet node in (nas,pc-win)
 main/1 mini-2: does not meet node in (nas,pc-win)
-main/1 nas: is not chosen: the balance rule modulo gives the shard to pc-win
-main/1 pc-win: does not ask for work (last contact 28s ago): after 1m it loses its shards [start or wake it]`)
+main/1 nas: is not chosen: the balance rule modulo gives the task to pc-win
+main/1 pc-win: does not ask for work (last contact 28s ago): after 1m it loses its tasks [start or wake it]`)
 	var j apitype.JobView
 	if c.get("/v1/jobs/m").ok(&j); !strings.Contains(j.Note, "pc-win does not ask for work (last contact 28s ago)") {
 		t.Errorf("note is %q", j.Note)
@@ -166,9 +166,9 @@ func TestOneShard(t *testing.T) {
 	if s.Stage != "segments" || s.Shard != 2 || s.State != view.StateBackoff || len(s.History) != 1 || !strings.Contains(s.Why, "exit 1 on pc-win (1 of 5 attempts used)") {
 		t.Errorf("%+v", s)
 	}
-	c.get("/v1/jobs/transcode/shards/segments/8").problem(404, "not_found", "j7k3q9/segments/8 does not exist: the stage has shards 0 to 7.")
+	c.get("/v1/jobs/transcode/shards/segments/8").problem(404, "not_found", "j7k3q9/segments/8 does not exist: the stage has tasks 0 to 7.")
 	c.get("/v1/jobs/transcode/shards/segmants/0").problem(404, "not_found", `Did you mean "segments"?`)
-	c.get("/v1/jobs/transcode/shards/segments/x").problem(400, "invalid", `shard "x" is not a number`)
+	c.get("/v1/jobs/transcode/shards/segments/x").problem(400, "invalid", `task "x" is not a number`)
 }
 
 func TestManyReasonsAreBounded(t *testing.T) {

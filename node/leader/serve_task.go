@@ -142,7 +142,7 @@ func (c *calls) cursor(ctx context.Context, from task.NodeID, q *transport.Range
 	err := c.reader(from, q.Ref.Job, q.Fence, func(_ *fsm.Jobs, j *fsm.Job) error {
 		now, ok := j.RangeOf(q.Ref.Stage, q.Ref.Shard)
 		if !ok {
-			return task.NewProblem(task.ErrNotFound, fmt.Sprintf("shard %d has no range", q.Ref.Shard), "")
+			return task.NewProblem(task.ErrNotFound, fmt.Sprintf("task %d has no range", q.Ref.Shard), "")
 		}
 		reply.Range = now
 		return nil

@@ -48,7 +48,6 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"exactly":     duration.Exact,
 		"maxPriority": func() int { return task.MaxPriority },
 		"tasks":       taskNumbers,
-		"ruleText":    ruleText,
 		"say":         say,
 		"note":        noteOf,
 		"why":         whyText,

@@ -161,7 +161,6 @@ func (t *itemTable) addGroups(job task.JobID, shards []apitype.ShardItems, lines
 		s := &shards[i]
 		g := &itemGroup{ShardItems: s, Link: shardLink(job, s.Stage, s.Shard), Time: shardTime(&s.ShardView), Line: lines[i], Files: fileCellOf(job, s, s.BatchResults)}
 		g.Line.Text = clip.Middle(g.Line.Text, maxLine)
-		g.Line.Flaw = strings.Replace(g.Line.Flaw, "The shard has", "The task has", 1) // the CSV file keeps its text
 		g.Note = wording.JoinFacts(batchNote(s), noteBelow(above, &s.ShardView))
 		above = shardNote(&s.ShardView)
 		for _, item := range s.Rows {

@@ -160,7 +160,7 @@ func joinNeighbours(ranges []task.Range) (joined []task.Range) {
 func unread(ctx context.Context, err error) string {
 	switch {
 	case err == nil:
-		return "The shard has started again, so this output was not read."
+		return "The task has started again, so this output was not read."
 	case ctx.Err() != nil:
 		return "The output has not arrived in time."
 	}

@@ -24,9 +24,9 @@ func (a *repeatingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/retry/preview"):
 		body, _ := io.ReadAll(r.Body)
-		preview := apitype.RetryPreview{Notes: []string{"Stage align repeats 3 finished shards."}, Keepable: a.keepable}
+		preview := apitype.RetryPreview{Notes: []string{"Stage align repeats 3 finished tasks."}, Keepable: a.keepable}
 		if strings.Contains(string(body), "keep_finished") {
-			preview.Notes[0] = "Stage align keeps 3 finished shards."
+			preview.Notes[0] = "Stage align keeps 3 finished tasks."
 		}
 		reply = preview
 	case strings.HasSuffix(r.URL.Path, "/retry"):

@@ -33,7 +33,7 @@ func TestTimelineExplainsALostMachine(t *testing.T) {
 	if got := barsOf(p.Lanes[1]); !slices.Equal(got, []mark{{"good", "b.mov", 60, 35, 2}}) {
 		t.Errorf("the next machine: %+v", got)
 	}
-	for _, want := range []string{"last heard from at 30s", "lease ended at 50s", "1m30s came too late", "nas got the shard at 1m", "from checkpoint 1"} {
+	for _, want := range []string{"last heard from at 30s", "lease ended at 50s", "1m30s came too late", "nas got the task at 1m", "from checkpoint 1"} {
 		if len(p.Moves) != 1 || !strings.Contains(p.Moves[0].Text, want) {
 			t.Errorf("%+v does not say %q at once", p.Moves, want)
 		}

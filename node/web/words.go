@@ -31,14 +31,11 @@ var tasksOfOnlyStage = lazy.Regexp(`^([^"]*?\d+ of \d+ (?:tasks|items)) of (?:st
 
 // prose returns a sentence of the API with "task" for "shard", and without the name of the only stage.
 func prose(sentence string) string {
-	if strings.HasPrefix(sentence, "shard ") && strings.Contains(sentence, " of job ") { // an alert about one task
+	if strings.HasPrefix(sentence, "shard ") && strings.Contains(sentence, " of job ") { // an alert about one task, as an older leader has stored it
 		sentence = "task" + strings.Replace(sentence[len("shard"):], ": other shards", ": other tasks", 1)
 	}
 	return tasksOfOnlyStage().ReplaceAllString(apitype.ForPeople(sentence), "$1$2")
 }
-
-// ruleText returns the description of an alert rule with "task" for "shard". Such a description quotes no text of a user.
-func ruleText(about string) string { return strings.ReplaceAll(about, " shard", " task") }
 
 // readerLabel is the name of the label that marks a job whose output somebody reads. No person has set it.
 const readerLabel = "lanjobs/output"

@@ -140,7 +140,7 @@ func (s *session) poll(ctx context.Context) (news bool, err error) {
 		s.watchUntil = now.Add(watchStartsFor)
 	}
 	if left > 0 {
-		s.cfg.Log.Warn("the leader assigned more shards than this node has slots", "left", left)
+		s.cfg.Log.Warn("the leader assigned more tasks than this node has slots", "left", left)
 	}
 	s.signals.start.send()
 	hasWaited := now.Sub(sent) >= hold.Duration()/2

@@ -1,4 +1,4 @@
-# Checkpoints from Python. With check=True, the task ends if it has lost its shard.
+# Checkpoints from Python. With check=True, the task ends if it has lost its task.
 name: checkpoint-python
 shards: 2
 shell: python3

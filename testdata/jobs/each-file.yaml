@@ -1,8 +1,8 @@
-# One shard per file, here for the job files beside this one; then one stage that reads what all of them registered.
+# One task per file, here for the job files beside this one; then one stage that reads what all of them registered.
 name: each-file
 stages:
   - name: count
-    shards: {files: ["*.yaml"]}    # each machine gets the files of its own shards
+    shards: {files: ["*.yaml"]}    # each machine gets the files of its own tasks
     run: |
       lanjobs task output lines "$(wc -l < "$LANJOBS_ITEM" | tr -d ' ')"
       echo "$LANJOBS_ITEM_STEM done"

@@ -1,5 +1,5 @@
-# One shard per line of a file. The list is read once, at submit, on the submitting machine.
-# Because of the shard key, nobody gets a second letter within 20 days, whatever MONTH is. A month later:
+# One task per line of a file. The list is read once, at submit, on the submitting machine.
+# Because of shard_key, nobody gets a second letter within 20 days, whatever MONTH is. A month later:
 #   lanjobs run lines.yaml --set env.MONTH=2026-12
 name: letters
 env: {MONTH: 2026-11}

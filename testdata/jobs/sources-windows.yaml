@@ -1,5 +1,5 @@
 # The first job for Windows, which needs only cmd. It measures the Go source files of the installed toolchain.
-#   count    4 shards; each takes every fourth file, and registers its sums as outputs
+#   count    4 tasks; each takes every fourth file, and registers its sums as outputs
 #   report   adds them up
 name: sources
 shell: cmd

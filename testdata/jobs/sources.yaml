@@ -1,9 +1,9 @@
 # Counts and hashes every Go source file of the installed toolchain: real work in four stages.
 #   init     finds the files
-#   count    8 shards of 10 parts; each part is registered as an output, and a checkpoint says how many are done
+#   count    8 tasks of 10 parts; each part is registered as an output, and a checkpoint says how many are done
 #   merge    adds up what was registered
 #   report   prints the sums
-# Kill the machine that works on a shard: another one goes on at the part after the last checkpoint.
+# Kill the machine that works on a task: another one goes on at the part after the last checkpoint.
 version: 1
 name: sources
 env:
@@ -48,7 +48,7 @@ stages:
       done
   - name: merge
     run: |
-      lanjobs task inputs count > "$LANJOBS_DIR/all"             # shard, name, value
+      lanjobs task inputs count > "$LANJOBS_DIR/all"             # task, name, value
       awk -F'\t' '{ split($3, v, " "); f += v[1]; l += v[2]; w += v[3] } END { print f, l, w }' "$LANJOBS_DIR/all" > "$LANJOBS_DIR/sum"
       read -r files lines words < "$LANJOBS_DIR/sum"
       test "$files" -eq "$(lanjobs task input init.files)"

@@ -1,4 +1,4 @@
-# PowerShell on a Windows PC: one shard per file. The script stops at the first error. Variables are $env:NAME.
+# PowerShell on a Windows PC: one task per file. The script stops at the first error. Variables are $env:NAME.
 name: checksums
 shell: pwsh                        # PowerShell 7, or else the Windows PowerShell 5.1 that every PC has
 placement: {require: [os=windows]}

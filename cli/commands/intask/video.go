@@ -221,7 +221,7 @@ func (v videoStage) encode(ctx context.Context) error {
 	}
 	n, err := strconv.Atoi(v.Machine.Getenv("LANJOBS_SHARD"))
 	if err != nil || n < 0 || n >= len(plan.Parts) {
-		return video.Refusal("The plan has no part for this shard. Compare the job file with: " + paste.Command("lanjobs recipe show video"))
+		return video.Refusal("The plan has no part for this task. Compare the job file with: " + paste.Command("lanjobs recipe show video"))
 	}
 	if err := v.work.Encode(ctx, plan, n); err != nil || n > 0 {
 		return err

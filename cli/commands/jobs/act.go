@@ -35,7 +35,7 @@ func resumeCommand() *command.Command {
 
 func runResume(ctx context.Context, c *command.Call) error {
 	resumed := func(j *apitype.JobView) string {
-		return fmt.Sprintf("%s %s is resumed: %s to do", j.Name, j.ID, todoText(c, j))
+		return fmt.Sprintf("%s %s is resumed: %s to do", j.Name, j.ID, todoText(j))
 	}
 	return Jobs.Each("", Jobs.Act(apitype.ResumeJob, resumed))(ctx, c)
 }
@@ -62,17 +62,17 @@ func wholeJobs(done string, run func(context.Context, *command.Call) error) func
 }
 
 // todoText counts the shards or items that have not ended.
-func todoText(c *command.Call, j *apitype.JobView) string {
+func todoText(j *apitype.JobView) string {
 	w := j.Work()
-	return countWork(c, j, w.Total-w.Succeeded-w.Failed-w.Cancelled)
+	return countWork(j, w.Total-w.Succeeded-w.Failed-w.Cancelled)
 }
 
-// countWork returns a text such as "3 shards", or "3 items" if the job's shards have several.
-func countWork(c *command.Call, j *apitype.JobView, n int) string {
+// countWork returns a text such as "3 tasks", or "3 items" if the job's shards have several.
+func countWork(j *apitype.JobView, n int) string {
 	if j.Items != nil {
 		return wording.Count(n, "item")
 	}
-	return wording.Count(n, taskWord(c))
+	return wording.Count(n, "task")
 }
 
 func runPriority(ctx context.Context, c *command.Call) error {

@@ -76,7 +76,7 @@ func runEvents(ctx context.Context, c *command.Call) error {
 func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	shards = screen.Optional("%s/", c.Flags.String("job")) + shards
 	if ref, err := task.ParseRef(shards); err != nil || ref.Stage == "" {
-		return c.Usage("--who-had %q names no shard. Write JOB/STAGE/N, as in transcode/segments/9", shards)
+		return c.Usage("--who-had %q names no task. Write JOB/STAGE/N, as in transcode/segments/9", shards)
 	}
 	job, ref, err := findJob(ctx, c, shards)
 	if err != nil {
@@ -100,7 +100,7 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	if len(t.Rows) == 0 {
 		answer.Foot = []string{"No machine has run " + shards + "."}
 	} else if t.LeftOut > 0 {
-		answer.Foot = []string{fmt.Sprintf("Not shown: %s. To select shards: --who-had %s/%s/3,7-9", wording.Count(t.LeftOut, "shard"), job.ID, ref.Stage)}
+		answer.Foot = []string{fmt.Sprintf("Not shown: %s. To select tasks: --who-had %s/%s/3,7-9", wording.Count(t.LeftOut, "task"), job.ID, ref.Stage)}
 	}
 	return c.Screen.Show(answer)
 }

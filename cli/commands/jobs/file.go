@@ -74,7 +74,7 @@ func notInFile(spec *task.Spec) (out []string) {
 	if origin.ListIn(from.File).IsPiped() {
 		out = append(out, `to submit this job again, name its list in place of "-". retry --update keeps the list.`)
 	} else if slices.ContainsFunc(diags, func(d task.Diagnostic) bool { return strings.Contains(d.Path, "shards.") }) && len(names) == 0 {
-		out = append(out, "this job makes its shards from files, which must exist when you submit it again.")
+		out = append(out, "this job makes its tasks from files, which must exist when you submit it again.")
 	}
 	// Any value may be a secret, and this text ends up on screens and in logs.
 	if lacking := from.Lacking(); len(lacking) > 0 {

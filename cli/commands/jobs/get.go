@@ -47,7 +47,7 @@ The cluster keeps results until they were fetched, or until the job's "retain" t
 
 func runGet(ctx context.Context, c *command.Call) error {
 	if strings.Contains(c.Args[0], "#") {
-		return c.Usage("%q: results belong to a shard, not to an attempt.", c.Args[0])
+		return c.Usage("%q: results belong to a task, not to an attempt.", c.Args[0])
 	}
 	if c.Flags.Bool("checkpoint") && c.Flags.Bool("failed") {
 		return c.Usage("--checkpoint and --failed copy different files; give one of them.")
@@ -193,7 +193,7 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 	}
 	if !j.State.Final() {
 		c.Report.Note("lanjobs: %d of %s are done. %s",
-			j.Shards.Succeeded, wording.Count(j.Shards.Total, c.Report.TaskWord()), getAgain(c, report.FetchRest, j.ID, "--wait"))
+			j.Shards.Succeeded, wording.Count(j.Shards.Total, "task"), getAgain(c, report.FetchRest, j.ID, "--wait"))
 		return nil
 	}
 	await.SayWarnings(c, j)
@@ -204,8 +204,8 @@ func reportFetched(ctx context.Context, c *command.Call, j *apitype.JobView, r *
 func noResults(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 	if c.Flags.Bool("failed") {
 		e := &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s (%s) has no files of failed tasks.", j.Name, j.State),
-			Hint: fmt.Sprintf("Only files that match results are kept, and only until their %s succeeds. %s",
-				c.Report.TaskWord(), report.Typing(report.ReadPrinted, paste.Command("lanjobs logs %s", j.ID)))}
+			Hint: fmt.Sprintf("Only files that match results are kept, and only until their task succeeds. %s",
+				report.Typing(report.ReadPrinted, paste.Command("lanjobs logs %s", j.ID)))}
 		if p := lacksFailedFiles(ctx, c); p != nil {
 			e.Detail, e.Hint = e.Detail+" Until all machines are upgraded, only the files that a task has saved itself are kept.", p.Hint
 		}
@@ -222,16 +222,16 @@ func noResults(ctx context.Context, c *command.Call, j *apitype.JobView) error {
 		case correction.Command != "" && other.Command == "":
 			e.Hint = correction.String()
 		case j.State != task.JobSucceeded && j.Shards.Succeeded == 0:
-			e.Hint = fmt.Sprintf("No %s has succeeded. %s", c.Report.TaskWord(), report.Typing(report.AskWhy, paste.Command("lanjobs show %s", j.ID)))
+			e.Hint = fmt.Sprintf("No task has succeeded. %s", report.Typing(report.AskWhy, paste.Command("lanjobs show %s", j.ID)))
 		case other.Command != "":
 			e.Hint = other.String()
 		default:
-			e.Hint = fmt.Sprintf("These %ss have not succeeded, or left none of their optional results.", c.Report.TaskWord())
+			e.Hint = "These tasks have not succeeded, or left none of their optional results."
 		}
 		e.Hint += screen.Optional("\n%s", lastGoodRun(ctx, c, j))
 		return e
 	}
-	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, wording.Count(j.Shards.Total, c.Report.TaskWord())),
+	return &exit.Error{Code: exit.NotFound, Detail: fmt.Sprintf("%s has no results yet: %d of %s are done.", j.Name, j.Shards.Succeeded, wording.Count(j.Shards.Total, "task")),
 		Hint: getAgain(c, report.FetchRest, j.ID, "--wait").String() + screen.Optional("\n%s", lastGoodRun(ctx, c, j))}
 }
 

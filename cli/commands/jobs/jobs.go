@@ -121,7 +121,7 @@ func lsQuery(c *command.Call) (url.Values, error) {
 		}
 	}
 	if c.Flags.Bool("dead") && q.Has("state") {
-		return nil, c.Usage("--dead and --state cannot be used together: --dead lists shards, and --state filters jobs.")
+		return nil, c.Usage("--dead and --state cannot be used together: --dead lists tasks, and --state filters jobs.")
 	}
 	for _, text := range c.Flags.StringSlice("label") {
 		more, err := command.ParseSelector(text)

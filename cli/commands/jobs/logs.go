@@ -185,7 +185,7 @@ func searchLogs(ctx context.Context, c *command.Call, job *apitype.JobView, ref 
 		c.Report.Note("lanjobs: %s", found.Note)
 	}
 	if found.More {
-		c.Report.Note("lanjobs: there are more lines. Name a stage or shards: %s", paste.Command("lanjobs logs %s/STAGE/3 --grep ...", job.ID))
+		c.Report.Note("lanjobs: there are more lines. Name a stage or tasks: %s", paste.Command("lanjobs logs %s/STAGE/3 --grep ...", job.ID))
 	}
 	switch {
 	case shown > 0:

@@ -20,6 +20,6 @@ func noteMissingShards(c *command.Call, job *apitype.JobView, ref task.Ref) {
 	someAreMissing := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.Last >= total })
 	commandContinues := someExist || c.Flags.Bool("follow")
 	if total > 0 && someAreMissing && commandContinues {
-		c.Report.Note("lanjobs: note: the stage %s has no %s after number %d.", ref.Stage, c.Report.TaskWord(), total-1)
+		c.Report.Note("lanjobs: note: the stage %s has no task after number %d.", ref.Stage, total-1)
 	}
 }

@@ -66,12 +66,12 @@ func queueLimit(q *apitype.QueueView) string {
 
 func queueAnswer(_ *command.Call, q *apitype.QueueView) screen.Answer {
 	a := screen.Answer{Value: q, Names: []string{q.Name}, Head: []string{fmt.Sprintf("%s   %s", q.Name, q.State)}}
-	running := wording.Count(q.Active, "shard")
+	running := wording.Count(q.Active, "task")
 	if q.Max > 0 {
-		running = fmt.Sprintf("%d of at most %d shards", q.Active, q.Max)
+		running = fmt.Sprintf("%d of at most %d tasks", q.Active, q.Max)
 	}
 	a.Fact("running", running+screen.Optional(", at most %d per machine", q.PerMachine))
-	a.Fact("waiting", wording.Count(q.Pending, "shard")+screen.Optional(", %d more waiting to be retried", q.Backoff))
+	a.Fact("waiting", wording.Count(q.Pending, "task")+screen.Optional(", %d more waiting to be retried", q.Backoff))
 	a.Fact("jobs", fmt.Sprintf("%d not finished", q.Jobs))
 	if q.OldestSeconds != nil {
 		a.Fact("oldest", "waits for "+duration.Long(*q.OldestSeconds))
@@ -96,9 +96,9 @@ func runQueueSet(ctx context.Context, c *command.Call) error {
 	}
 	limit := "no limit"
 	if q.Max > 0 {
-		limit = fmt.Sprintf("at most %s at once", wording.Count(q.Max, "shard")) + screen.Optional(", %d per machine", q.PerMachine)
+		limit = fmt.Sprintf("at most %s at once", wording.Count(q.Max, "task")) + screen.Optional(", %d per machine", q.PerMachine)
 	} else if q.PerMachine > 0 {
-		limit = fmt.Sprintf("at most %s per machine", wording.Count(q.PerMachine, "shard"))
+		limit = fmt.Sprintf("at most %s per machine", wording.Count(q.PerMachine, "task"))
 	}
 	verb := "queue"
 	if exit.Code(missing) == exit.NotFound {

@@ -66,7 +66,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	case !updates && c.Flags.IsSet("set"):
 		return c.Usage("a retry keeps the keys of its job. %s", report.Adding(report.ChangeJob, "--update"))
 	case strings.Contains(c.Args[0], "#"):
-		return c.Usage("%q: you can retry a %s, but not a single attempt.", c.Args[0], c.Report.TaskWord())
+		return c.Usage("%q: you can retry a task, but not a single attempt.", c.Args[0])
 	case c.Flags.Bool("keep-order") && (!c.Opt.Wait || c.Screen.ForPrograms()):
 		return c.Usage("--keep-order prints the job's output when it has ended, so it needs --wait, and cannot be used with --output.")
 	case body.Dead && body.All:
@@ -83,7 +83,7 @@ func runRetry(ctx context.Context, c *command.Call) error {
 	}
 	wholeJob := body.All && ref.Stage == ""
 	if wholeJob && body.KeepFinished {
-		return c.Usage("--all repeats every %s of the job, so --keep-finished can keep none. It needs a stage: JOB/STAGE.", c.Report.TaskWord())
+		return c.Usage("--all repeats every task of the job, so --keep-finished can keep none. It needs a stage: JOB/STAGE.")
 	}
 	if wholeJob { // ask before an update uploads its files
 		if err := announceRerun(ctx, c, j, body); err != nil {
@@ -162,13 +162,13 @@ func showsAtEnd(c *command.Call) bool { return c.Opt.Wait && c.Screen.ForProgram
 // retriedText says that a job runs again, or what it waits for.
 func retriedText(c *command.Call, j *apitype.JobView, preview *apitype.RetryPreview) string {
 	if preview.OnlyUpdates && j.WaitsFor == "" {
-		return fmt.Sprintf("%s %s is updated: %s to do", j.Name, j.ID, todoText(c, j))
+		return fmt.Sprintf("%s %s is updated: %s to do", j.Name, j.ID, todoText(j))
 	}
 	if j.WaitsFor == "" {
-		return fmt.Sprintf("%s %s runs again: %s to do", j.Name, j.ID, todoText(c, j))
+		return fmt.Sprintf("%s %s runs again: %s to do", j.Name, j.ID, todoText(j))
 	}
 	return fmt.Sprintf("%s %s runs again after run %s of its schedule: %s to do. %s",
-		j.Name, j.ID, j.WaitsFor, todoText(c, j), report.Typing(report.StopHanging, paste.Command("lanjobs cancel %s", j.WaitsFor)))
+		j.Name, j.ID, j.WaitsFor, todoText(j), report.Typing(report.StopHanging, paste.Command("lanjobs cancel %s", j.WaitsFor)))
 }
 
 // endRetry waits for a job that runs again, and ends as lanjobs run would have: with its result files, and with -k its whole output.

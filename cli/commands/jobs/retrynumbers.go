@@ -47,7 +47,7 @@ func sayNamed(c *command.Call, j *apitype.JobView, preview *apitype.RetryPreview
 // rerunQuestion returns the question before --all runs a stage again, or some of its tasks.
 func rerunQuestion(c *command.Call, j *apitype.JobView, body apitype.RetryBody, preview *apitype.RetryPreview) string {
 	if !rerunsByNumber(body) {
-		return fmt.Sprintf("Run all of stage %s of %s %s again, including its finished %ss?", body.Stage, j.Name, j.ID, c.Report.TaskWord())
+		return fmt.Sprintf("Run all of stage %s of %s %s again, including its finished tasks?", body.Stage, j.Name, j.ID)
 	}
 	if preview.Discarded == nil {
 		return fmt.Sprintf("Run these tasks of stage %s of %s %s again?", body.Stage, j.Name, j.ID)

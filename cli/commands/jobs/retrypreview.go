@@ -21,7 +21,7 @@ func announceRetry(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 	sayNamed(c, j, preview)
 	sayNotes(c, preview)
 	if preview.Keepable == 0 {
-		c.NoEffect("on finished "+c.Report.TaskWord()+"s: no later stage with shards.from can keep any", "keep-finished")
+		c.NoEffect("on finished tasks: no later stage with shards.from can keep any", "keep-finished")
 	}
 	return preview, confirmRetry(ctx, c, j, body, preview)
 }
@@ -43,7 +43,7 @@ func announceRerun(ctx context.Context, c *command.Call, j *apitype.JobView, bod
 	if err == nil { // otherwise the retry itself reports the error, after the question
 		sayNotes(c, preview)
 	}
-	return c.Confirm(ctx, fmt.Sprintf("Run all %s of %s %s again, including the finished ones?", countWork(c, j, j.Work().Total), j.Name, j.ID))
+	return c.Confirm(ctx, fmt.Sprintf("Run all %s of %s %s again, including the finished ones?", countWork(j, j.Work().Total), j.Name, j.ID))
 }
 
 func sayNotes(c *command.Call, preview *apitype.RetryPreview) {
@@ -55,7 +55,7 @@ func sayNotes(c *command.Call, preview *apitype.RetryPreview) {
 	}
 	if preview.Resuming > 0 && c.Flags.Bool("update") {
 		c.Report.Warn("lanjobs: %s will continue from what the job has saved before this update: %s. To begin anew instead, use --from-start.",
-			wording.Count(preview.Resuming, c.Report.TaskWord()), follow.SomeOf(preview.FirstResuming, preview.Resuming))
+			wording.Count(preview.Resuming, "task"), follow.SomeOf(preview.FirstResuming, preview.Resuming))
 	}
 	if preview.Shadowed != "" && c.Flags.Bool("update") {
 		c.Report.Warn("lanjobs: warning: checkpoint_files includes sent files such as %s. The saved copies take their place, even if you have corrected them.",

@@ -247,9 +247,9 @@ func deadAnswer(ctx context.Context, c *command.Call, q url.Values) (screen.Answ
 	if err != nil {
 		return screen.Answer{}, err
 	}
-	a := screen.Answer{Value: l, Table: screen.NewTable("JOB", "ID", "STAGE", "DEAD", "SHARDS", "ERROR", "ITEM", "ON", "AGAIN"), Empty: "No failed " + taskWord(c) + "s."}
+	a := screen.Answer{Value: l, Table: screen.NewTable("JOB", "ID", "STAGE", "DEAD", "SHARDS", "ERROR", "ITEM", "ON", "AGAIN"), Empty: "No failed tasks."}
 	if slices.ContainsFunc([]string{"queue", "name", "label", "since", "until"}, q.Has) {
-		a.Empty = "No failed " + taskWord(c) + "s match. To list all: " + paste.Command("lanjobs ls --dead")
+		a.Empty = "No failed tasks match. To list all: " + paste.Command("lanjobs ls --dead")
 	}
 	for _, g := range l.Items {
 		a.Table.Add(g.Name, g.Job, g.Stage, screen.Cell{Text: strconv.Itoa(g.Count), Style: screen.Red}, g.Shards, apitype.NameSignal(g.Error), deadItems(g), deadMachines(c, g), g.Retry)

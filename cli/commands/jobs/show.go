@@ -94,7 +94,7 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 		return err
 	}
 	if ref.Attempt > 0 {
-		return c.Usage("-o csv shows the newest attempt of each %s. Leave out #%d.", c.Report.TaskWord(), ref.Attempt)
+		return c.Usage("-o csv shows the newest attempt of each task. Leave out #%d.", ref.Attempt)
 	}
 	if len(ref.Shards) > 0 { // let the API explain that a shard does not exist
 		if _, err := c.API.Read(ctx, apitype.GetShard.At(job.ID, ref.Stage, ref.Shards[0].First)); err != nil {
@@ -248,7 +248,7 @@ func nextSteps(c *command.Call, j *apitype.JobView) []string {
 	case !j.State.Final() && j.Shards.Active() == 0:
 		return []string{"", fmt.Sprintf("why it waits: %s", paste.Command("lanjobs show %s --why", j.ID))}
 	case !j.State.Final():
-		return []string{"", fmt.Sprintf("its %ss: %s · its output: %s", taskWord(c),
+		return []string{"", fmt.Sprintf("its tasks: %s · its output: %s",
 			paste.Command("lanjobs show %s --shards", j.ID), paste.Command("lanjobs logs %s -f", j.ID))}
 	}
 	return nil

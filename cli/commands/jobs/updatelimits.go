@@ -79,7 +79,7 @@ func (u *update) reportRunning(ctx context.Context, preview *apitype.RetryPrevie
 	if running == 0 || preview.Lengthened > 0 || u.old.ChangesAtLeast(u.spec) {
 		return
 	}
-	c.Report.Note("lanjobs: what runs now (%s) goes on without the update.", wording.Count(running, c.Report.TaskWord()))
+	c.Report.Note("lanjobs: what runs now (%s) goes on without the update.", wording.Count(running, "task"))
 	if len(preview.NotLengthened) > 0 {
 		u.reportWithheld(ctx, preview.NotLengthened)
 	} else if u.lengthensALimit() {

@@ -7,15 +7,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// The sentences of the API say "shard" and "dead", and scripts look for those words. A person reads "task" and "failed".
-
-// taskWord returns what standard output calls a shard.
-func taskWord(c *command.Call) string {
-	if c.Screen.CalmOut() {
-		return "task"
-	}
-	return "shard"
-}
+// The API says "dead", which scripts look for, and its stored sentences say "shard". A person at a terminal reads "failed" and "task".
 
 // explanation returns a sentence of the API for standard output.
 func explanation(c *command.Call, sentence string) string {
@@ -43,7 +35,7 @@ func shardWhy(c *command.Call, s *apitype.ShardView) string {
 
 // noteText returns the note of a job for standard output, or another sentence that stands in its place.
 func noteText(c *command.Call, j *apitype.JobView, note string) string {
-	if c.Screen.CalmOut() && note == j.Note {
+	if note == j.Note {
 		note = j.NoteWith(wording.Count(j.Shards.Failed, "failed task"))
 	}
 	return explanation(c, note)

@@ -242,9 +242,9 @@ func drainText(n *apitype.NodeView, deadline time.Duration) string {
 	case n.Running == 0:
 		return "nothing runs there"
 	case deadline > 0:
-		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", wording.Count(n.Running, "shard"), duration.Long(deadline.Seconds()))
+		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", wording.Count(n.Running, "task"), duration.Long(deadline.Seconds()))
 	}
-	return fmt.Sprintf("its work (%s) stops and continues elsewhere", wording.Count(n.Running, "shard"))
+	return fmt.Sprintf("its work (%s) stops and continues elsewhere", wording.Count(n.Running, "task"))
 }
 
 func runNodeResume(ctx context.Context, c *command.Call) error {

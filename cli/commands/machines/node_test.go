@@ -47,7 +47,7 @@ func TestSleepNotes(t *testing.T) {
 }
 
 func TestDrainOfASilentMachinePromisesNothing(t *testing.T) {
-	for want, a := range map[string]*apitype.Absence{"move in 4m": {Text: "pc does not answer; its 2 shards move in 4m"}, "when its leases end": nil} {
+	for want, a := range map[string]*apitype.Absence{"move in 4m": {Text: "pc does not answer; its 2 tasks move in 4m"}, "when its leases end": nil} {
 		if got := drainAwayText(&apitype.NodeView{Name: "pc", Absence: a}); !strings.Contains(got, want) || !strings.Contains(got, "nothing sooner") {
 			t.Errorf("%q lacks %q", got, want)
 		}

@@ -137,6 +137,6 @@ func (e *Executor) noteLaterEdits(ctx context.Context, id task.JobID, spec *task
 // notePrefix says once how to get the output without the names of the shards, which spoil a file of data.
 func (e *Executor) notePrefix() {
 	e.prefixNote.Do(func() {
-		e.call.Report.Note("lanjobs: note: each line of the output begins with the name of its shard. %s", report.Adding(report.OutputAlone, "-k"))
+		e.call.Report.Note("lanjobs: note: each line of the output begins with the name of its task. %s", report.Adding(report.OutputAlone, "-k"))
 	})
 }

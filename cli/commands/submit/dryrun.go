@@ -82,9 +82,9 @@ func shardCount(spec *task.Spec) string {
 	}
 	switch {
 	case later == 0:
-		return wording.Count(shards, "shard")
+		return wording.Count(shards, "task")
 	case shards == 0:
-		return "shards are created when the stage starts"
+		return "tasks are created when the stage starts"
 	}
-	return wording.Count(shards, "shard") + ", plus " + wording.Count(later, "stage") + " whose shards are created later"
+	return wording.Count(shards, "task") + ", plus " + wording.Count(later, "stage") + " whose tasks are created later"
 }

@@ -97,12 +97,12 @@ func (r *Results) clashProblem() *task.Problem {
 		return nil
 	}
 	kept, other := r.reports.clashes[0].kept, r.reports.clashes[0].other
-	detail := fmt.Sprintf("the shards %s/%d and %s/%d wrote different reports named %s; the one here is that of %[1]s/%[2]d.",
+	detail := fmt.Sprintf("the tasks %s/%d and %s/%d wrote different reports named %s; the one here is that of %[1]s/%[2]d.",
 		kept.Stage, kept.Shard, other.Stage, other.Shard, task.ShowFile(kept.Name))
 	if lost := len(r.reports.clashes); lost > 1 {
 		detail += fmt.Sprintf(" In all, %d reports were not fetched.", lost)
 	}
-	hint := "Put the item or the shard into the name."
+	hint := "Put the item or the number of the task into the name."
 	if r.Rescue == "" {
 		hint += " " + r.elsewhere(fmt.Sprintf("%s/%s/%d", r.Job, other.Stage, other.Shard)).String()
 	}

@@ -105,7 +105,7 @@ func noteUnreadable(c *command.Call, refusal error) {
 	if c.Reach.UsesLogin() {
 		return
 	}
-	c.Report.Note("lanjobs: note: the files of the shards are copied to the data disk first, because %s", exit.Sentence(refusal.Error()))
+	c.Report.Note("lanjobs: note: the files of the tasks are copied to the data disk first, because %s", exit.Sentence(refusal.Error()))
 	if hint := task.Explain(refusal).Hint; hint != "" {
 		c.Report.Note("%s%s", exit.Indent, hint)
 	}
@@ -287,7 +287,7 @@ func sayReadsFromHere(c *command.Call, spec *task.Spec) {
 	case c.Report.Calm():
 		c.Report.Note("lanjobs: keep this machine awake: tasks read files here. --upload avoids that.")
 	default:
-		c.Report.Note("lanjobs: each shard of %s reads its file from this machine, so shards cannot start while this machine sleeps. %s",
+		c.Report.Note("lanjobs: each task of %s reads its file from this machine, so tasks cannot start while this machine sleeps. %s",
 			spec.Name, report.Adding(report.UploadFirst, "--upload"))
 	}
 }

@@ -66,7 +66,7 @@ func noListHint(req *request.Request, first Placeholder) string {
 		return ""
 	}
 	if first.IsNumber && req.List.Repeat != request.Once {
-		return "there is no list, so {#} stays as it is. The number of the shard is ${LANJOBS_SHARD}"
+		return "there is no list, so {#} stays as it is. The number of the task is ${LANJOBS_SHARD}"
 	}
 	return fmt.Sprintf("there is no list, so %s stays as it is. To run the command for each line of standard input, add --lines -; for each file, --each GLOB.", first.Text)
 }

@@ -80,7 +80,7 @@ func skippedOutputNotes(spec *task.Spec, st *task.StageSpec) []string {
 	if !isOutput || !slices.ContainsFunc(spec.Stages, func(s task.StageSpec) bool { return s.Name == from && s.ShardKey != "" }) {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s gets no shards from those that shard_key skips in %s, except for what an earlier job has left unfinished. To get all their outputs, register them again in a stage between: %s",
+	return []string{fmt.Sprintf("%s gets no tasks from those that shard_key skips in %s, except for what an earlier job has left unfinished. To get all their outputs, register them again in a stage between: %s",
 		st.Name, from, paste.Command("lanjobs task input %s", st.ShardsFrom))}
 }
 

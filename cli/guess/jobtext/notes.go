@@ -148,7 +148,7 @@ func lineNotes(list string, items []string) []string {
 		first = first[:i]
 	}
 	if len(items) > 1 && slices.Contains(headings, strings.ToLower(strings.Trim(first, `" `))) {
-		add("the first line, %s, looks like a heading and gets a shard like every other line. If it is one, delete it", names.Quote(items[0]))
+		add("the first line, %s, looks like a heading and gets a task like every other line. If it is one, delete it", names.Quote(items[0]))
 	}
 	several := func(problem string, is func(item string) bool) {
 		i := slices.IndexFunc(items, is)

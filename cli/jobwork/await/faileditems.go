@@ -53,9 +53,9 @@ func showItem(item string) string { return task.ShowFile(clip.End(item, maxItemW
 func namesOf(group apitype.DeadGroup) string {
 	switch {
 	case len(group.Items) == 0 && group.Count == 1:
-		return "shard " + group.Shards
+		return "task " + group.Shards
 	case len(group.Items) == 0:
-		return "shards " + group.Shards
+		return "tasks " + group.Shards
 	}
 	names := strings.Join(task.Map(group.Items, showItem), ", ")
 	if more := group.Count - len(group.Items); more > 0 {

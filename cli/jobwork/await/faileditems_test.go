@@ -9,8 +9,8 @@ import (
 
 func TestFailedShardsAreNamedByTheirItems(t *testing.T) {
 	for want, group := range map[string]apitype.DeadGroup{
-		"shard 3":                 {Count: 1, Shards: "3"},
-		"shards 3,7":              {Count: 2, Shards: "3,7"},
+		"task 3":                  {Count: 1, Shards: "3"},
+		"tasks 3,7":               {Count: 2, Shards: "3,7"},
 		`a.py, "b c" and 10 more`: {Count: 12, Items: []string{"a.py", "b c"}},
 		`"\x1b[2J"`:               {Count: 1, Items: []string{"\x1b[2J"}},
 	} {

@@ -60,7 +60,7 @@ func ReportFailure(ctx context.Context, c *command.Call, j *apitype.JobView, how
 		return
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State)
-	if n, unit := j.Work(), "shard"; n.Failed > 0 && n.Total > 1 {
+	if n, unit := j.Work(), "task"; n.Failed > 0 && n.Total > 1 {
 		if j.Items != nil {
 			unit = "item"
 		}

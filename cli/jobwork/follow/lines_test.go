@@ -36,8 +36,8 @@ func TestIdleJobPrintsWhyItWaits(t *testing.T) {
 			t.Errorf("at %d s: %q, want %q", x.at, got, x.want)
 		}
 	}
-	j.Note, j.Shards.Running, j.Frozen = "1 shard is frozen", 1, 1
-	if got := w.update(j, 80*time.Second); got != "waits: 1 shard is frozen" {
+	j.Note, j.Shards.Running, j.Frozen = "1 task is frozen", 1, 1
+	if got := w.update(j, 80*time.Second); got != "waits: 1 task is frozen" {
 		t.Errorf("all that runs is frozen: %q", got)
 	}
 	j.State = task.JobFailed

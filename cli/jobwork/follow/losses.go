@@ -65,10 +65,10 @@ func (l *losses) addDoubt(end *apitype.OutputRecord) {
 // standard error. Call it after Copy or Follow.
 func (l *Logs) Lost(ctx context.Context) error {
 	if n := l.losses.currentItem; n > 0 {
-		l.Report.Warn("lanjobs: note: in %s the current item ran again. If it had printed something before, the output has that too.", wording.Count(n, "shard"))
+		l.Report.Warn("lanjobs: note: in %s the current item ran again. If it had printed something before, the output has that too.", wording.Count(n, "task"))
 	}
 	if n := l.losses.skipped; n > 0 {
-		l.Report.Note("lanjobs: note: the output lacks %s whose work an earlier job has done (shard_key).", wording.Count(n, "shard"))
+		l.Report.Note("lanjobs: note: the output lacks %s whose work an earlier job has done (shard_key).", wording.Count(n, "task"))
 	}
 	fault := l.outputError(ctx)
 	switch {
@@ -88,7 +88,7 @@ func (l *Logs) outputError(ctx context.Context) *exit.Error {
 	if len(all) == 0 {
 		if out := l.Sinks["stdout"]; out != nil && !out.TTY && out.splitLine() {
 			return &exit.Error{Code: exit.Bad,
-				Detail: fmt.Sprintf("the output is changed: a line of more than %d MiB was split, because another shard printed at the same time.", maxPartialLine>>20)}
+				Detail: fmt.Sprintf("the output is changed: a line of more than %d MiB was split, because another task printed at the same time.", maxPartialLine>>20)}
 		}
 		return nil
 	}
@@ -111,15 +111,15 @@ func (l *Logs) outputError(ctx context.Context) *exit.Error {
 // explain says what is wrong.
 func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) string {
 	if r.Cause == causeRetried {
-		return "the output is incomplete: a failed shard was retried after its turn."
+		return "the output is incomplete: a failed task was retried after its turn."
 	}
 	of := "the output of " + l.label(ctx, r)
 	why := exit.Sentence(stream.Explain(r))
 	switch r.Cause {
 	case causeRepeated:
-		return of + " is not that of one run: the shard was started again after a part of its output was written."
+		return of + " is not that of one run: the task was started again after a part of its output was written."
 	case causeNoSuccess:
-		return of + " is incomplete: the shard has not succeeded; its state is " + r.State + "."
+		return of + " is incomplete: the task has not succeeded; its state is " + r.State + "."
 	case apitype.CauseDropped:
 		if !l.Data {
 			return of + " is incomplete: " + why + " The limit is the job's keep_output."

@@ -106,7 +106,7 @@ func (w *recordWriter) shard(ctx context.Context, end *apitype.OutputRecord) (*a
 		case err != nil && w.follows && w.API.Retryable(err) && async.Sleep(ctx, w.API.Clock, maxPoll):
 			continue
 		case err != nil || len(page.Items) == 0:
-			return nil, cmp.Or(err, fmt.Errorf("shard %s has gone, because an earlier stage runs again", end.Name()))
+			return nil, cmp.Or(err, fmt.Errorf("task %s has gone, because an earlier stage runs again", end.Name()))
 		}
 		w.shards = page.Items
 		return &w.shards[0], nil

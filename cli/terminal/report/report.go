@@ -76,13 +76,5 @@ func (r *Reporter) HasJustSaid(text string) bool {
 	return strings.Contains(r.lastLine, text)
 }
 
-// TaskWord returns what a message calls a shard. A log keeps the word that scripts may look for.
-func (r *Reporter) TaskWord() string {
-	if r.Calm() {
-		return "task"
-	}
-	return "shard"
-}
-
 // Now returns the time of day with which a line of a log begins.
 func (r *Reporter) Now() string { return r.Screen.Clock.Wall().Local().Format(time.TimeOnly) }

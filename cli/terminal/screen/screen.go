@@ -146,7 +146,7 @@ func (s *Screen) frame(a Answer) []string {
 	title := min(len(a.Head), 1)
 	add(a.Head[:title]...)
 	if len(a.Top.Rows) > 0 {
-		lines = append(lines, out.Lines(a.Top)...)
+		lines = append(lines, out.Lines(s.forReader(a.Top))...)
 		lines = append(lines, "")
 	}
 	add(a.Head[title:]...)
@@ -154,13 +154,31 @@ func (s *Screen) frame(a Answer) []string {
 		if a.Gap && i > 0 {
 			lines = append(lines, "")
 		}
-		lines = append(lines, out.Lines(t)...)
+		lines = append(lines, out.Lines(s.forReader(t))...)
 	}
 	if len(a.Table.Rows) == 0 && a.Empty != "" {
 		add(a.Empty)
 	}
 	add(a.Foot...)
 	return lines
+}
+
+// taskHeadings are what a person reads in place of the released headings, which scripts may use to find a column.
+var taskHeadings = map[string]string{"SHARD": "TASK", "SHARDS": "TASKS"}
+
+// forReader returns a table with the headings for whoever reads standard output.
+func (s *Screen) forReader(t Table) Table {
+	if !s.CalmOut() {
+		return t
+	}
+	t.Head = slices.Clone(t.Head)
+	for i, heading := range t.Head {
+		forPeople, differs := taskHeadings[heading]
+		if differs {
+			t.Head[i] = forPeople
+		}
+	}
+	return t
 }
 
 // Answer is the output of a command in all formats.

@@ -51,7 +51,7 @@ func TestSubmitWaitFailed(t *testing.T) {
 		b.api.onSubmit = b.api.play(2)
 		b.expect(exit.Bad, "submit", "score.yaml", "--wait")
 		b.wants("stderr", b.err.String(), "main/2 failed: exit 1, attempt 3 of 3\n")
-		b.wants("stderr", b.err.String(), "lanjobs: score j000001 failed: 1 of 4 shards failed.\n")
+		b.wants("stderr", b.err.String(), "lanjobs: score j000001 failed: 1 of 4 tasks failed.\n")
 		b.wants("stderr", b.err.String(), "try again: lanjobs retry j000001 ")
 	})
 }

@@ -285,7 +285,7 @@ func TestKeepOrderPrintsTheLastAttemptOfADeadShard(t *testing.T) {
 			t.Errorf("stdout %q", b.out)
 		}
 		b.expect(exit.Bad, "logs", "-k", "count")
-		b.wants("stderr", b.err.String(), "main/2 is incomplete: the shard has not succeeded")
+		b.wants("stderr", b.err.String(), "main/2 is incomplete: the task has not succeeded")
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-const repeatsAlign = "Stage align repeats 3 finished shards"
+const repeatsAlign = "Stage align repeats 3 finished tasks"
 
 // repeatingMachine has the job v, whose retry has a preview.
 func repeatingMachine(t *testing.T, preview apitype.RetryPreview) *fakeMachine {

@@ -42,7 +42,7 @@ func TestRunEmbedded(t *testing.T) {
 		if len(lines) != 9 || lines[1] != "main/0 | first of 0" {
 			t.Errorf("output %q", lines)
 		}
-		b.wants("stderr", b.err.String(), "1 of 4 shards failed")
+		b.wants("stderr", b.err.String(), "1 of 4 tasks failed")
 		if strings.Contains(b.err.String(), "retry") {
 			t.Errorf("names a command that nobody would answer: %s", b.err)
 		}

@@ -75,8 +75,8 @@ func TestUnusedPartsOfACommandLineAreNamed(t *testing.T) {
 		{"run --detach --files a.txt --workdir= -- true", ""},
 		{"run --detach --files a.txt --results x -- true", ""},
 		{"run --detach --files a.txt --results *.txt -- true", "also match the input a.txt"},
-		{"show three/main/0,77 --shards", "no shard after number 2"},
-		{"show three/1-3 --shards", "no shard after number 2"},
+		{"show three/main/0,77 --shards", "no task after number 2"},
+		{"show three/1-3 --shards", "no task after number 2"},
 		{"show three/main/0-2 --shards", ""},
 		{"show three/main/1 --dead", "the whole job"},
 		{"logs three --tail 0", "--tail has no effect"},
@@ -96,7 +96,7 @@ func TestUnusedPartsOfACommandLineAreNamed(t *testing.T) {
 	b.expect(exit.Done, "alerts", "silence", "nass", "--for", "0")
 	b.wants("the answer", b.out.String(), "nass was not silenced")
 	b.expect(exit.Done, "ls", "--dead", "--queue", "vidoe")
-	b.wants("the answer", b.transcript(), "No failed shards match")
+	b.wants("the answer", b.transcript(), "No failed tasks match")
 }
 
 func TestAnUnknownSubjectOfAlertsIsNamed(t *testing.T) {

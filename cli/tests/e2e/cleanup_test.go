@@ -32,7 +32,7 @@ func TestProcBackupJobOfTheGuideStopsTheServiceForEachTry(t *testing.T) {
 	}
 	write(filepath.Join(wiki, "data"), "pages")
 	_, diag, code = l.CLI(n, "", "retry", "backup", "--wait")
-	if code != 0 || !strings.Contains(diag, "Stage stop repeats 1 finished shard") {
+	if code != 0 || !strings.Contains(diag, "Stage stop repeats 1 finished task") {
 		t.Errorf("the retry exits with %d: %s", code, diag)
 	}
 	calls, err := os.ReadFile(filepath.Join(wiki, "calls"))
@@ -108,7 +108,7 @@ func TestProcKeepFinishedRunsOnlyTheChainOfTheRetriedItem(t *testing.T) {
 	write(filepath.Join(shared, "ran"), "")
 
 	_, diag, code := l.CLI(n, "", "retry", "chain", "--keep-finished", "--wait", "--force")
-	if code != 0 || !strings.Contains(diag, "Stage count keeps 2 finished shards") || !strings.Contains(diag, "Stage gather repeats 1 finished shard") {
+	if code != 0 || !strings.Contains(diag, "Stage count keeps 2 finished tasks") || !strings.Contains(diag, "Stage gather repeats 1 finished task") {
 		t.Errorf("the retry exits with %d: %s", code, diag)
 	}
 	if got := repo.ReadText(t, shared, "ran"); got != "align b.txt\ncount b.txt.bam\n" {

@@ -120,7 +120,7 @@ func (f *findings) note() string {
 		notes = append(notes, "More output is missing, for other reasons.")
 	}
 	if f.tooMany {
-		notes = append(notes, fmt.Sprintf("Only the first %d attempts were searched: name a stage or shards.", maxSearched))
+		notes = append(notes, fmt.Sprintf("Only the first %d attempts were searched: name a stage or tasks.", maxSearched))
 	}
 	return strings.Join(notes, " ")
 }

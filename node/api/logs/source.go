@@ -61,7 +61,7 @@ func (l ledgerJob) Shard(stage, shard int) stream.Shard {
 }
 
 // errGivenBack is the error for a stream.Want whose attempt number now belongs to another fence.
-var errGivenBack = task.NewProblem(task.ErrNotFound, "the shard was given back before its task started", "")
+var errGivenBack = task.NewProblem(task.ErrNotFound, "the task was given back before it started", "")
 
 // wanted is a piece that is being read.
 type wanted struct {

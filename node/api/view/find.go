@@ -171,14 +171,14 @@ func FindClient(s *fsm.State, ref string) (*fsm.Client, error) {
 
 // FindShard returns the index of the named stage. It returns an error if the stage or the shard does not exist.
 func FindShard(j *fsm.Job, stage string, shard int) (int, error) {
-	i, text := j.Spec.Stage(stage), "the stage has no shards yet"
+	i, text := j.Spec.Stage(stage), "the stage has no tasks yet"
 	switch {
 	case i < 0:
 		return 0, noStage(j, stage)
 	case j.Shard(i, shard) != nil:
 		return i, nil
 	case j.Stages[i].Len() > 0:
-		text = fmt.Sprintf("the stage has shards 0 to %d", j.Stages[i].Len()-1)
+		text = fmt.Sprintf("the stage has tasks 0 to %d", j.Stages[i].Len()-1)
 	}
 	return 0, task.NewProblem(task.ErrNotFound, fmt.Sprintf("%s/%s/%d does not exist: %s.", j.ID, stage, shard, text), "")
 }

@@ -54,7 +54,7 @@ func (v *View) RetryPreview(j *fsm.Job, c *fsm.RetryJob) (preview apitype.RetryP
 		}
 	})
 	if !c.KeepFinished && preview.Keepable > 0 {
-		preview.Notes = append(preview.Notes, "To keep the finished shards whose item does not change, retry with --keep-finished.")
+		preview.Notes = append(preview.Notes, "To keep the finished tasks whose item does not change, retry with --keep-finished.")
 	}
 	return preview, nil
 }
@@ -85,18 +85,18 @@ func repeatNotes(j *fsm.Job, c *fsm.RetryJob, r fsm.Repeat) (notes []string) {
 		add("Warning: the cleanup %s has run, and runs again. If it has undone a preparation, the retried work runs without that. "+
 			"To start at the beginning: %s · To have each retry prepare, add undoes: STAGE to %s.", stage, paste.Command("lanjobs retry %s --all", j.ID), stage)
 	case r.Finished > 0:
-		add("Stage %s repeats %s, and discards the earlier results.", stage, wording.Count(r.Finished, "finished shard"))
+		add("Stage %s repeats %s, and discards the earlier results.", stage, wording.Count(r.Finished, "finished task"))
 	}
 	if r.Checkpoints > 0 {
 		add("Stage %s starts from the beginning, and discards %s.", stage, wording.Count(r.Checkpoints, "checkpoint"))
 	}
 	switch why := obstacles[r.Obstacle]; {
 	case r.Kept > 0 && j.Spec.Stages[r.Stage].Size > 1:
-		add("Stage %s keeps %s, except a batch in which an item changes, goes or is added.", stage, wording.Count(r.Kept, "finished shard"))
+		add("Stage %s keeps %s, except a batch in which an item changes, goes or is added.", stage, wording.Count(r.Kept, "finished task"))
 	case r.Kept > 0:
-		add("Stage %s keeps %s, except where the item changes or is gone.", stage, wording.Count(r.Kept, "finished shard"))
+		add("Stage %s keeps %s, except where the item changes or is gone.", stage, wording.Count(r.Kept, "finished task"))
 	case c.KeepFinished && r.Finished > 0 && why != "":
-		add("Stage %s can keep no shard, because %s.", stage, why)
+		add("Stage %s can keep no task, because %s.", stage, why)
 	}
 	return notes
 }

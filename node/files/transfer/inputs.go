@@ -244,7 +244,7 @@ func (a *Attempts) explain(ctx context.Context, in transport.FileInput, err erro
 func (a *Attempts) describeMissing(ctx context.Context, in transport.FileInput) string {
 	keepers, _ := a.cluster.keepers(ctx, "") // if this fails, the message for the user is just less detailed
 	answers := a.cluster.survey(ctx, in.Keepers, transport.HaveRequest{}, nil)
-	restart := "To restart the shard without the file: " + paste.Command("lanjobs retry %s --from-start", in.Shard)
+	restart := "To restart the task without the file: " + paste.Command("lanjobs retry %s --from-start", in.Shard)
 	var had []string
 	for _, id := range in.Keepers {
 		k := transport.Keeper{Name: a.cluster.Name(id)}

@@ -21,7 +21,7 @@ func Run(scenario Scenario, w io.Writer) error {
 		return err
 	}
 	r := newRun(s)
-	fmt.Fprintf(&r.text, "%s: %s on %s, %s, ttl %d, heartbeat %d, window from %d\n\n", s.Name, wording.Count(s.Shards, "shard"), strings.Join(s.Workers, " "),
+	fmt.Fprintf(&r.text, "%s: %s on %s, %s, ttl %d, heartbeat %d, window from %d\n\n", s.Name, wording.Count(s.Shards, "task"), strings.Join(s.Workers, " "),
 		s.Balance, s.TTL, s.Heartbeat, s.Window)
 	for t := 0; r.continues(t); t++ {
 		if err := r.tick(t); err != nil {

@@ -7,7 +7,7 @@ import (
 	"lanjobs/node/leader/simulate"
 )
 
-const textbook = `textbook: 8 shards on A B C, modulo, ttl 3, heartbeat 1, window from 7
+const textbook = `textbook: 8 tasks on A B C, modulo, ttl 3, heartbeat 1, window from 7
 
 t=0   triggered: job1
       A gets 0 3 6
@@ -22,10 +22,10 @@ t=7   A has done 0 3 4 6
       C has done 1 2 5 7
       job1 succeeded
 t=8   triggered: job2
-      8 shards of job2 skipped by key
+      8 tasks of job2 skipped by key
       job2 succeeded
 t=9   triggered: job3
-      8 shards of job3 skipped by key
+      8 tasks of job3 skipped by key
       job3 succeeded
 
 job1: succeeded, 8 of 8 done, A ran 4, C ran 4

@@ -42,7 +42,7 @@ func (r *run) printTick(t int) {
 		case e.Kind == task.EventJobSubmit:
 			line("triggered: %s", e.Job)
 			if skipped := r.shardsOf(func(s *task.Event) bool { return s.Kind == task.EventShardSkip && s.Job == e.Job }); len(skipped) > 0 {
-				line("%s of %s skipped by key", wording.Count(len(skipped), "shard"), e.Job)
+				line("%s of %s skipped by key", wording.Count(len(skipped), "task"), e.Job)
 			}
 		case e.Kind == task.EventLeaseGrant && !granted: // print all new leases of a tick together
 			perWorker(task.EventLeaseGrant, "%s gets %s")

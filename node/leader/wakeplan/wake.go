@@ -99,7 +99,7 @@ func (w *Waking) wanted() (calls []Call) {
 			calls = append(calls, Call{n.Info.ID, "schedule " + run.Schedule})
 			coming = append(coming, n)
 		} else if w.hasMissingFile(n) {
-			calls = append(calls, Call{n.Info.ID, "it has files that a shard needs"})
+			calls = append(calls, Call{n.Info.ID, "it has files that a task needs"})
 			coming = append(coming, n)
 		} else {
 			left = append(left, n)
@@ -123,7 +123,7 @@ func (w *Waking) wanted() (calls []Call) {
 		if best < 0 {
 			break
 		}
-		calls = append(calls, Call{left[best].Info.ID, "shards wait"})
+		calls = append(calls, Call{left[best].Info.ID, "tasks wait"})
 		coming = append(coming, left[best])
 		left = slices.Delete(left, best, best+1)
 	}

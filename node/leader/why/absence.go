@@ -114,12 +114,12 @@ func (e *Explainer) sayFates(leases []*fsm.Lease) string {
 	}
 	var texts []string
 	for f := range fates {
-		subject := wording.Count(shards[f], "shard")
+		subject := wording.Count(shards[f], "task")
 		switch {
 		case shards[f] == 0:
 			continue
 		case len(leases) == 1:
-			subject = "its shard"
+			subject = "its task"
 		case len(leases) == shards[f]:
 			subject = "its " + subject
 		}
@@ -176,7 +176,7 @@ func (e *Explainer) Absences(j *fsm.Job) (out []apitype.Absence) {
 func (s *Stage) explainAbsent(k int) (why, fix string) {
 	sh := s.stage.At(k)
 	n, f := s.Nodes.At(sh.Node), s.fateOf(k)
-	why = fmt.Sprintf("%s (last contact %s ago); the shard %s", sayAbsent(n), duration.Long(s.Unheard[n.Info.ID].Seconds()), s.sayFate(f, 1, sh.Due.Sub(s.Clock)))
+	why = fmt.Sprintf("%s (last contact %s ago); the task %s", sayAbsent(n), duration.Long(s.Unheard[n.Info.ID].Seconds()), s.sayFate(f, 1, sh.Due.Sub(s.Clock)))
 	if n.Gone == "" && f != fateStops {
 		fix = "start or wake " + n.Name()
 	}

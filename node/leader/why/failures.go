@@ -54,7 +54,7 @@ func stepsAfterFailures(j *fsm.Job, i int, node task.NodeID) (steps string) {
 	if j.Stages[i].Counts[task.ShardFailed] == 0 {
 		return steps
 	}
-	retry := "to run failed shards again: " + paste.Command("lanjobs retry %s", j.ID)
+	retry := "to run failed tasks again: " + paste.Command("lanjobs retry %s", j.ID)
 	if steps == "" {
 		return "; " + retry
 	}
@@ -81,7 +81,7 @@ func onlyFailedFix(machine string) string {
 }
 
 func failedInARow(shards int) string {
-	return "has failed " + wording.Count(shards, "shard") + " in a row"
+	return "has failed " + wording.Count(shards, "task") + " in a row"
 }
 
 func failureStreakFix(machine string) string {

@@ -46,11 +46,11 @@ func lacksCards(n *fsm.Node, r task.Resources) (why, fix string) {
 	case len(cards) == 0:
 		return "has no GPU", "if it has one: " + paste.Command("lanjobs doctor") + " on " + n.Name()
 	case r.GPUMemoryMB == 0:
-		return fmt.Sprintf("has %s, and the shard needs %d", wording.Count(len(cards), "GPU"), r.Cards()), "ask for less in the job file's resources"
+		return fmt.Sprintf("has %s, and the task needs %d", wording.Count(len(cards), "GPU"), r.Cards()), "ask for less in the job file's resources"
 	case largestCard(n) == 0:
-		return "has a GPU of unknown size, and the shard needs " + cardNeed(r), "ask for a fraction of a GPU instead: resources: {gpu: 0.5}"
+		return "has a GPU of unknown size, and the task needs " + cardNeed(r), "ask for a fraction of a GPU instead: resources: {gpu: 0.5}"
 	}
-	return fmt.Sprintf("has no GPU larger than %s, and the shard needs %s", task.GPUSize(largestCard(n)), cardNeed(r)), "ask for less in the job file's resources"
+	return fmt.Sprintf("has no GPU larger than %s, and the task needs %s", task.GPUSize(largestCard(n)), cardNeed(r)), "ask for less in the job file's resources"
 }
 
 // cardsBusy says what a machine's GPUs have left.

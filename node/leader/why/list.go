@@ -67,7 +67,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []apityp
 		l.add("", "", -1, "expired: "+j.CancelReason, "")
 	case j.Cancelling, j.AwaitsTurn():
 	case j.State == task.JobPending && j.Spec.StartWithin > 0:
-		l.add("", "", -1, fmt.Sprintf("expires in %s if no shard has started by then (start_within)", duration.Long((j.SubmittedUptime+j.Spec.StartWithin-e.UptimeNow()).Seconds())), "")
+		l.add("", "", -1, fmt.Sprintf("expires in %s if no task has started by then (start_within)", duration.Long((j.SubmittedUptime+j.Spec.StartWithin-e.UptimeNow()).Seconds())), "")
 	case j.State == task.JobRunning && j.Spec.Deadline > 0:
 		l.add("", "", -1, fmt.Sprintf("will be stopped in %s if it has not ended by then (deadline)", duration.Long((j.StartedUptime+j.Spec.Deadline-e.UptimeNow()).Seconds())), "")
 	}
@@ -143,7 +143,7 @@ func (s *Stage) listOne(l *list, k int, sh *fsm.Shard) bool {
 	}
 	switch {
 	case l.scanned > maxScanned || ready && l.asked > maxAsked:
-		l.add(s.spec.Name, "", k, "was not checked, because there are too many shards", "")
+		l.add(s.spec.Name, "", k, "was not checked, because there are too many tasks", "")
 	case s.waits(sh):
 		x := l.add(s.spec.Name, "", k, s.Last(sh)+s.deferNote(sh)+s.attemptsUsed(sh), paste.Command("lanjobs retry %s", s.job.ID))
 		if x.first == nil || sh.Due < x.first.Due {

@@ -136,12 +136,12 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindOther:
 		m.why = "has room " + slots + ", but another machine gets work first"
 	case kindQuiet:
-		m.why = fmt.Sprintf("does not ask for work (last contact %s ago): after %s it loses its shards", duration.Long(ago.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
+		m.why = fmt.Sprintf("does not ask for work (last contact %s ago): after %s it loses its tasks", duration.Long(ago.Seconds()), duration.Long(plan.RegistrationTTL.Seconds()))
 		m.fix = "start or wake it"
 	case plan.KindFrozen:
 		m.why, m.fix = "is "+Frozen+", so other machines get its work", "wake it"
 	case kindOnlyFrozen:
-		m.why, m.fix = "is "+Frozen+": it takes the shard when it next runs", "wake it"
+		m.why, m.fix = "is "+Frozen+": it takes the task when it next runs", "wake it"
 	case plan.KindRequire:
 		e.lacksLabel(&m, spec.Require)
 	case plan.KindRefuses:
@@ -197,11 +197,11 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindSetup:
 		m.why, m.fix = failedSetup(r.Setup, spec), setupFix(spec)
 	case plan.KindOnlyFailed:
-		m.why, m.fix = fmt.Sprintf("has only failed in this stage (%s), so other machines get its shards", wording.Count(r.Failed, "attempt")), onlyFailedFix(m.name)
+		m.why, m.fix = fmt.Sprintf("has only failed in this stage (%s), so other machines get its tasks", wording.Count(r.Failed, "attempt")), onlyFailedFix(m.name)
 	case plan.KindFailureStreak:
 		m.why, m.fix = failedInARow(r.Failed)+", so other machines get the next ones", failureStreakFix(m.name)
 	case plan.KindProbation:
-		m.why = "keeps failing in this stage, so it runs one shard at a time until one succeeds"
+		m.why = "keeps failing in this stage, so it runs one task at a time until one succeeds"
 	case plan.KindOverloaded:
 		m.why, m.fix = "runs fewer of these tasks at once after a failure: "+paste.Stored(r.Lack.Message), lackFix(r.Lack.What, m.name)
 	case plan.KindMemory:
@@ -209,11 +209,11 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	case plan.KindSlower:
 		m.why = e.slower(r.Slower)
 	case plan.KindPinned:
-		m.why = "has its own shard of the broadcast; this shard is for " + e.Nodes.NameOf(r.Owner)
+		m.why = "has its own task of the broadcast; this task is for " + e.Nodes.NameOf(r.Owner)
 	case plan.KindFailed:
-		m.why = "has failed this shard before, so the shard waits for another machine"
+		m.why = "has failed this task before, so the task waits for another machine"
 	case plan.KindBelongs:
-		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the shard to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
+		m.why = fmt.Sprintf("is not chosen: the balance rule %s gives the task to %s", e.Queues.Get(queue).Balance, e.Nodes.NameOf(r.Owner))
 	case plan.KindFull:
 		m.why, m.fix = explainFull(r, spec, m.name)
 		m.isFullOfSchedule = r.Share.Schedule != ""
@@ -288,12 +288,12 @@ func tooSmall(s *plan.Shortage) (why, fix string) {
 	} else if s.Need <= s.Whole {
 		fix = "ask for less in the job file's resources, or let the machine offer more. Type there: " + paste.Command("lanjobs restart --reserve 0")
 	}
-	return fmt.Sprintf("is too small: the shard asks for %s %s, and the machine offers %s (of %s%s, %d %% stays free)",
+	return fmt.Sprintf("is too small: the task asks for %s %s, and the machine offers %s (of %s%s, %d %% stays free)",
 		s.Resource, amount(s, s.Need), amount(s, s.Give), amount(s, s.Whole), free, s.Reserve), fix
 }
 
 func tooLittle(s *plan.Shortage) string {
-	text := fmt.Sprintf("has too little %s left: the shard asks for %s, and the machine offers %s", s.Resource, amount(s, s.Need), amount(s, s.Give))
+	text := fmt.Sprintf("has too little %s left: the task asks for %s, and the machine offers %s", s.Resource, amount(s, s.Need), amount(s, s.Give))
 	if s.Booked > 0 {
 		text += "; jobs have reserved " + amount(s, s.Booked)
 	}

@@ -81,5 +81,5 @@ func (e *Explainer) workName(j *fsm.Job, stage int, position int64) string {
 	if machine := j.PinnedTo(stage, int(position)); machine != "" {
 		return e.Nodes.NameOf(machine)
 	}
-	return fmt.Sprintf("shard %d", position)
+	return fmt.Sprintf("task %d", position)
 }

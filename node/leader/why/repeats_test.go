@@ -16,7 +16,7 @@ func TestAWarningNamesTheRepeatedWork(t *testing.T) {
 	}{
 		{func(st *task.StageSpec) { st.Items = []string{"a.wav", "b.wav", "c.wav"} }, []string{"b.wav", "c.wav"}},
 		{func(st *task.StageSpec) { st.Range = &task.RangeSpec{End: 3, Size: 1} }, []string{"numbers 1 to 2"}},
-		{func(*task.StageSpec) {}, []string{"shard 1", "shard 2"}},
+		{func(*task.StageSpec) {}, []string{"task 1", "task 2"}},
 	} {
 		cl := newCluster(t, stage(c.edit))
 		e, j := cl.asStranger(), cl.state.Jobs.Get("j")
@@ -33,7 +33,7 @@ func TestAWarningNamesTheRepeatedWork(t *testing.T) {
 func TestAWarningCountsTheWorkThatItDoesNotName(t *testing.T) {
 	c := newCluster(t, stage(func(st *task.StageSpec) { st.Shards = 25 }))
 	w := fsm.Warning{Kind: fsm.WarnRanAgain, Work: &fsm.Positions{Ranges: []task.ShardRange{{End: 25}}}}
-	if text := c.asStranger().Warning(c.state.Jobs.Get("j"), w); !strings.Contains(text, "shard 9 and 15 more") {
+	if text := c.asStranger().Warning(c.state.Jobs.Get("j"), w); !strings.Contains(text, "task 9 and 15 more") {
 		t.Error(text)
 	}
 }

@@ -117,7 +117,7 @@ func (s *Stage) generalReason(kind plan.Kind, k int) (why, fix string) {
 	case plan.KindQueueFull:
 		return fmt.Sprintf("queue %s is full: %d of %d", q.Name, q.Active, q.Max), paste.Command("lanjobs queue set %s --max N", q.Name)
 	case plan.KindParallelism:
-		return fmt.Sprintf("%d of %d shards of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentHolderNote(), ""
+		return fmt.Sprintf("%d of %d tasks of stage %s run at once (parallelism)", s.stage.Active(), s.spec.Parallelism, s.spec.Name) + s.absentHolderNote(), ""
 	case plan.KindNoMachine:
 		return "the cluster has no machine", paste.Command("lanjobs join")
 	}
@@ -130,7 +130,7 @@ func (s *Stage) needed() string {
 	for _, i := range s.job.Awaited(s.index) {
 		st := &s.job.Stages[i]
 		done := st.Counts[task.ShardSucceeded] + st.Counts[task.ShardFailed] + st.Counts[task.ShardCancelled]
-		texts = append(texts, fmt.Sprintf("stage %s (%d of %d shards done)", s.job.Spec.Stages[i].Name, done, st.Len()))
+		texts = append(texts, fmt.Sprintf("stage %s (%d of %d tasks done)", s.job.Spec.Stages[i].Name, done, st.Len()))
 	}
 	return strings.Join(texts, " and ")
 }
@@ -147,7 +147,7 @@ func (s *Stage) absentHolderNote() string {
 		}
 		for _, l := range s.Leases.Of(n.Info.ID) {
 			if l.Seq == s.job.Seq && l.Ref.Stage == s.index {
-				return fmt.Sprintf("; %s is offline, but its shard counts as running for another %s (lease.ttl)", n.Name(), duration.Long(l.Due.Sub(s.Clock).Seconds()))
+				return fmt.Sprintf("; %s is offline, but its task counts as running for another %s (lease.ttl)", n.Name(), duration.Long(l.Due.Sub(s.Clock).Seconds()))
 			}
 		}
 	}
@@ -290,23 +290,23 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 	}
 	switch {
 	case sh.WasCancelled():
-		return name + " is stopping the shard: " + task.CancelledBy(sh.Cancel().By)
+		return name + " is stopping the task: " + task.CancelledBy(sh.Cancel().By)
 	case stopping && reason != "":
-		return name + " is stopping the shard: " + reason
+		return name + " is stopping the task: " + reason
 	case stopping:
-		return name + " is stopping the shard (cancelled)"
+		return name + " is stopping the task (cancelled)"
 	case n.Draining && s.failsIfStopped(sh):
-		return name + " is draining: if the shard is stopped for that, it fails (on_stop: fail)"
+		return name + " is draining: if the task is stopped for that, it fails (on_stop: fail)"
 	case n.Draining && n.DrainUntil > s.Clock:
-		return fmt.Sprintf("%s is draining: the shard will be stopped in %s and run again elsewhere", name, duration.Long(n.DrainUntil.Sub(s.Clock).Seconds()))
+		return fmt.Sprintf("%s is draining: the task will be stopped in %s and run again elsewhere", name, duration.Long(n.DrainUntil.Sub(s.Clock).Seconds()))
 	case n.Draining:
-		return name + " is draining: the shard is being stopped and will run again elsewhere"
+		return name + " is draining: the task is being stopped and will run again elsewhere"
 	case sh.State == task.ShardAssigned && held >= assignedLong:
 		return fmt.Sprintf("assigned to %s %s ago and not confirmed: will be reassigned in %s", name, duration.Long(held.Seconds()), left)
 	case s.members.Silent(n) || sh.State == task.ShardRunning && held > 3*s.spec.Lease.HeartbeatFor(sh.Due.Sub(sh.Renewed)):
 		next := "another machine takes over"
 		if s.failsIfStopped(sh) {
-			next = "the shard fails"
+			next = "the task fails"
 		}
 		return fmt.Sprintf("%s has not renewed its lease for %s: %s in %s", name, duration.Long(held.Seconds()), next, left)
 	case s.Progress != nil && strings.HasPrefix(s.Progress(sh.Fence), task.WaitingForRoom):

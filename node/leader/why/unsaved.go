@@ -19,7 +19,7 @@ func unsaved(j *fsm.Job, stage int, who string) string {
 		return fmt.Sprintf("the checkpoints of %s do not include %s, which an interruption would lose. %s", who, unsavedName(shards.Unsaved), howToSave(spec, shards.Unsaved))
 	}
 	if j.Stages[stage].Len() > 1 {
-		who = fmt.Sprintf("shard %d of %s", shards.First, who)
+		who = fmt.Sprintf("task %d of %s", shards.First, who)
 	}
 	text := fmt.Sprintf("%s has resumed from a checkpoint without %s, so its result may be incomplete", who, unsavedName(shards.Unsaved))
 	if shards.Kind == task.UnsavedStep {

@@ -49,7 +49,7 @@ func (e *Explainer) doubt(j *fsm.Job, stage int, who string) string {
 	}
 	sh := j.Shard(stage, first)
 	if j.Stages[stage].Len() > 1 {
-		who = fmt.Sprintf("shard %d of %s", first, who)
+		who = fmt.Sprintf("task %d of %s", first, who)
 	}
 	if item := j.Item(stage, first); item != "" {
 		who += " (" + task.ShowFile(clip.End(item, maxDoubtedItem)) + ")"

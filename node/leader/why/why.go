@@ -105,7 +105,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	case j.Closing:
 		return "was stopped: " + cmp.Or(j.CancelReason, "cancelled") + "; its cleanup stages are still running"
 	case j.Cancelling:
-		return fmt.Sprintf("is being cancelled: %s to stop", wording.Count(active, "shard"))
+		return fmt.Sprintf("is being cancelled: %s to stop", wording.Count(active, "task"))
 	case j.Paused:
 		return "is paused: " + paste.Command("lanjobs resume %s", j.ID)
 	case j.AwaitsTurn():
@@ -228,7 +228,7 @@ func (e *Explainer) Failure(j *fsm.Job) string {
 // failedWork says how much of a stage has failed. k is its first failed shard, and last says how that has ended.
 func (e *Explainer) failedWork(j *fsm.Job, i, k int, last string) string {
 	n := j.Tally(i, e.Clock)
-	noun := "shards"
+	noun := "tasks"
 	first := "the first"
 	if j.Batched(i) {
 		noun = "items"

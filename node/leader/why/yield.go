@@ -46,7 +46,7 @@ func (e *Explainer) frozenNote(j *fsm.Job) string {
 	var texts []string
 	for _, n := range e.Nodes.All() {
 		if frozen := e.frozenOn(n, j); frozen > 0 {
-			texts = append(texts, fmt.Sprintf("%s on %s, which %s", wording.Plural(frozen, "shard is frozen", "shards are frozen"), n.Name(), Yields(n)))
+			texts = append(texts, fmt.Sprintf("%s on %s, which %s", wording.Plural(frozen, "task is frozen", "tasks are frozen"), n.Name(), Yields(n)))
 		}
 	}
 	return wording.FirstFew(texts, maxNamed, "; ")

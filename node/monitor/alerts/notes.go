@@ -46,7 +46,7 @@ func stuckShard(l *scan) {
 		if done >= 3 && quiet > 5*longest && quiet > longest+minDelay {
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
 				shard := fmt.Sprintf("%s/%d", j.Spec.Stages[ls.Ref.Stage].Name, ls.Ref.Shard)
-				return fmt.Sprintf("shard %s of job %s may be stuck on %s: other shards took %s at most", why.ShardName(j, ls.Ref.Stage, ls.Ref.Shard), j.Spec.Name,
+				return fmt.Sprintf("task %s of job %s may be stuck on %s: other tasks took %s at most", why.ShardName(j, ls.Ref.Stage, ls.Ref.Shard), j.Spec.Name,
 						l.State.Nodes.Get(ls.Node).Name(), duration.Long(longest.Seconds())),
 					fmt.Sprintf("lanjobs logs %s/%s   A job file with stall_timeout stops such attempts.", j.ID, shard)
 			}})
@@ -85,7 +85,7 @@ func deadShards(l *scan) {
 	for _, j := range l.jobs {
 		if dead := j.Dead(); j.State == task.JobPartial && dead > 0 && !j.FailedOnlyByCancel() && !newer[j.Spec.Name] { // a job that failed has its own alert
 			l.add(problem{subject: aboutJob(j), job: j.ID, lasted: l.Uptime - j.EndedUptime, changes: l.hasLostSchedule(j), describe: func() (string, string) {
-				text := j.Spec.Name + " has " + wording.Count(dead, "failed shard")
+				text := j.Spec.Name + " has " + wording.Count(dead, "failed task")
 				if l.hasLostSchedule(j) {
 					return text, fmt.Sprintf("lanjobs show %s --dead", j.ID)
 				}

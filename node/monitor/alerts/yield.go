@@ -16,7 +16,7 @@ func workLost(l *scan) {
 		if text, fix := why.LostWork(j, stage, j.Shard(stage, k)); text != "" {
 			found[j] = true
 			l.add(problem{subject: aboutJob(j), job: j.ID, describe: func() (string, string) {
-				return "shard " + why.ShardName(j, stage, k) + " of job " + j.Spec.Name + " " + text, fix
+				return "task " + why.ShardName(j, stage, k) + " of job " + j.Spec.Name + " " + text, fix
 			}})
 		}
 	}

@@ -57,11 +57,11 @@ func (c *Cluster) showNodes(show show, t *term) {
 		shown[name] = true
 		about := func(metric, help string, value float64) { show("lanjobs_node_"+metric, help, value, "node", name) }
 		about("cpus", "CPUs of the machine.", float64(n.CPUs))
-		about("slots", "How many shards the machine runs at once.", float64(n.Slots))
-		about("shards_active", "Shards that are running on the machine.", float64(n.Running))
+		about("slots", "How many tasks the machine runs at once.", float64(n.Slots))
+		about("shards_active", "Tasks that are running on the machine.", float64(n.Running))
 		if len(n.GPUs) > 0 {
 			about("gpus", "GPUs that the machine offers. Machines without one are omitted.", float64(len(n.GPUs)))
-			about("gpus_booked", "How much of the machine's GPUs running shards have reserved; 1 is a whole GPU.", n.GPUsBooked())
+			about("gpus_booked", "How much of the machine's GPUs running tasks have reserved; 1 is a whole GPU.", n.GPUsBooked())
 		}
 		if n.SeenSeconds != nil {
 			about("heartbeat_age_seconds", "Time since the leader last heard from the machine.", *n.SeenSeconds)
@@ -103,16 +103,16 @@ func (c *Cluster) showQueues(show show, t *term) {
 			all.oldest = max(all.oldest, *q.OldestSeconds)
 		}
 		if q.PerMachine > 0 && name != other {
-			show("lanjobs_queue_limit_per_machine", "How many shards of the queue may run at once on one machine. Queues without that limit are omitted.", float64(q.PerMachine), "queue", name)
+			show("lanjobs_queue_limit_per_machine", "How many tasks of the queue may run at once on one machine. Queues without that limit are omitted.", float64(q.PerMachine), "queue", name)
 		}
 		if q.Max > 0 && name != other {
-			show("lanjobs_queue_limit", "How many shards of the queue may run at once. Queues without a limit are omitted.", float64(q.Max), "queue", name)
+			show("lanjobs_queue_limit", "How many tasks of the queue may run at once. Queues without a limit are omitted.", float64(q.Max), "queue", name)
 		}
 	}
 	for name, all := range sums {
-		show("lanjobs_queue_oldest_wait_seconds", "Age of the oldest job with a waiting shard; 0 if nothing waits.", all.oldest, "queue", name)
+		show("lanjobs_queue_oldest_wait_seconds", "Age of the oldest job with a waiting task; 0 if nothing waits.", all.oldest, "queue", name)
 		for i, state := range states {
-			show("lanjobs_queue_shards", "Shards of the queue by state: waiting (ready to run), backoff (waiting for a retry), active (assigned or running) or dead (failed permanently).", float64(all.shards[i]), "queue", name, "state", state)
+			show("lanjobs_queue_shards", "Tasks of the queue by state: waiting (ready to run), backoff (waiting for a retry), active (assigned or running) or dead (failed permanently).", float64(all.shards[i]), "queue", name, "state", state)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func newTerm() *term {
 		writes:  histogram(r, "lanjobs_leader_disk_sync_duration_seconds", "Time that a write to the Raft log takes on the leader.", syncBuckets).WithLabelValues(),
 		renewal: histogram(r, "lanjobs_lease_renewal_duration_seconds", "Time that renewals of leases take, as the machine measures it.",
 			[]float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}, "node"),
-		delay: histogram(r, "lanjobs_start_delay_seconds", "Time that a ready shard waits until it is assigned to a machine.",
+		delay: histogram(r, "lanjobs_start_delay_seconds", "Time that a ready task waits until it is assigned to a machine.",
 			[]float64{.001, .01, .1, .5, 1, 5, 15, 60, 300, 1800, 7200}, "queue"),
 		run: histogram(r, "lanjobs_attempt_duration_seconds", "Time that successful attempts take.",
 			[]float64{.05, .25, 1, 5, 15, 60, 300, 900, 3600, 14400, 86400}, "queue"),
@@ -42,7 +42,7 @@ func newTerm() *term {
 		submitted:   counter(r, "lanjobs_jobs_submitted_total", "Submitted jobs, runs of schedules included.", "queue"),
 		finished:    counter(r, "lanjobs_jobs_finished_total", "Finished jobs by their final state.", "queue", "state"),
 		attempts:    counter(r, "lanjobs_attempts_total", "Attempts that have ended, by queue and outcome.", "queue", "outcome"),
-		reassigned:  counter(r, "lanjobs_reassignments_total", "Attempts that ended so that their shard has to run again.", "reason")}
+		reassigned:  counter(r, "lanjobs_reassignments_total", "Attempts that ended so that their task has to run again.", "reason")}
 }
 
 // begin creates the counters of each machine and queue with the value 0. Prometheus misses the first increase of a counter that starts

@@ -64,7 +64,7 @@ func (s *ShardView) WhyForPeople() string {
 	return ForPeople(before) + s.Last + ForPeople(after)
 }
 
-// DeadShards is the clause of JobView.Note that counts the failed shards of a job that still runs.
+// DeadShards is the clause of JobView.Note that counts the failed shards of a job that still runs. Released commands look for these words.
 func DeadShards(count int) string { return wording.Count(count, "dead shard") }
 
 // NoteWith returns Note with another clause in the place of DeadShards. An empty one removes it.
@@ -88,11 +88,11 @@ func (j *JobView) NoteWithoutLabel() (reason string, hasLabel bool) {
 	return reason, hasLabel
 }
 
-// shardInProse matches the word where the API uses it, and not in a name such as shards.from or shard_key.
-var shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed) )shard(s?(?:[ ,;)]|\.?$))`)
+// shardInProse matches the word where a stored sentence or an older node uses it, and not in a name such as shards.from or shard_key.
+var shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed|on) )shard(s?(?:[ ,;)]|\.?$))`)
 
 // beforeUsersText matches the words after which a sentence may quote an item, a file name or the error of a task.
-var beforeUsersText = lazy.Regexp(`"|retry in |was stopped: |runs again after |has not failed on: |failed: (?:\d+ of \d+ shards of )?`)
+var beforeUsersText = lazy.Regexp(`"|retry in |was stopped: |runs again after |has not failed on: |failed: (?:\d+ of \d+ (?:shards|tasks) of )?`)
 
 // ForPeople returns a sentence in the words of a person. One about a failure goes on with the user's own text, so only its start changes.
 func ForPeople(sentence string) string {

@@ -92,7 +92,7 @@ func (t *Timeline) Name(id task.NodeID) string {
 
 // Say describes the attempt in words. at formats a time.
 func (a *TimelineAttempt) Say(machine string, at func(task.Instant) string) string {
-	text := machine + " got the shard at " + at(a.From)
+	text := machine + " got the task at " + at(a.From)
 	if a.ResumedAt > 0 {
 		text += fmt.Sprintf(" and continued from checkpoint %d", a.ResumedAt)
 	}

@@ -15,6 +15,6 @@ func revived(f Facts) string {
 }
 
 func wentBack(f Facts) string {
-	return fmt.Sprintf("shard %s of %s used up its attempts after it resumed from the save at a stop, so it got one more, from the checkpoint before that save. "+
+	return fmt.Sprintf("task %s of %s used up its attempts after it resumed from the save at a stop, so it got one more, from the checkpoint before that save. "+
 		"If the program writes its state at SIGTERM, let it write a new file and rename that", f.Name, f.Who)
 }

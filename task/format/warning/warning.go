@@ -72,7 +72,7 @@ func droppedFile(f Facts) string {
 }
 
 func replacedOutput(f Facts) string {
-	return fmt.Sprintf("%s set the output %s more than once, and shards.from gets only the last value. Set it once, with a line for each shard, as in %s",
+	return fmt.Sprintf("%s set the output %s more than once, and shards.from gets only the last value. Set it once, with a line for each task, as in %s",
 		f.Who, f.Name, paste.Command(`lanjobs task output %s "$(ls *.mp4)"`, f.Name))
 }
 

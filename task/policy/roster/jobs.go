@@ -74,7 +74,7 @@ func (r *reason) view() apitype.WhyView {
 	switch {
 	case len(r.others) == 0:
 	case w.Node == "":
-		w.Why += fmt.Sprintf(" (and %d similar reasons for other shards)", len(r.others))
+		w.Why += fmt.Sprintf(" (and %d similar reasons for other tasks)", len(r.others))
 	default:
 		w.Why += " (likewise " + Names(task.Map(r.others, func(o apitype.WhyView) string { return o.Node })) + ")"
 	}

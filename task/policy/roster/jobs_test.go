@@ -26,7 +26,7 @@ func TestReasonsOfManyMachinesAreMerged(t *testing.T) {
 	}
 	got := task.Map(Reasons(all, 100), func(w apitype.WhyView) string { return w.Node + " " + w.Why })
 	want := []string{" expires in 5m", "pc100 is draining", "pc081 is silent for 80m (likewise pc082 to pc099)", "pc001 is full (2/2) (likewise pc002 to pc080)",
-		" pc080 does not answer (and 4 similar reasons for other shards)"}
+		" pc080 does not answer (and 4 similar reasons for other tasks)"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}

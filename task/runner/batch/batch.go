@@ -134,7 +134,7 @@ func (d *Dealer) Next(ctx context.Context, request task.RequestID, answer func(i
 		d.store()
 	}()
 	if d.cfg.Range == nil {
-		return task.NewProblem(task.ErrInvalid, "lanjobs task next: this shard has only one item; add size to shards", `as in shards: {files: ["in/*.wav"], size: 50}`)
+		return task.NewProblem(task.ErrInvalid, "lanjobs task next: this task has only one item; add size to shards", `as in shards: {files: ["in/*.wav"], size: 50}`)
 	}
 	if repeated := request != "" && request == d.Request; !d.Holds || d.Received && !repeated {
 		if more, err := d.advance(ctx); err != nil || !more {
@@ -211,7 +211,7 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 	return true, nil
 }
 
-var errTakenOver = errors.New("another shard has taken over the rest")
+var errTakenOver = errors.New("another task has taken over the rest")
 
 // clearAway removes what belongs to a finished item.
 func (d *Dealer) clearAway() error {

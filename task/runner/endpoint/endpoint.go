@@ -299,7 +299,7 @@ func writeProblem(w http.ResponseWriter, err error) {
 	status := cmp.Or(statuses[p.Code], http.StatusInternalServerError)
 	if p.Code == task.Explain(task.ErrStaleFence).Code {
 		p.Code = taskclient.LeaseLost
-		p.Hint = "stop the task now: its shard may already run on another machine"
+		p.Hint = "stop the task now: it may already run on another machine"
 	}
 	if status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "1")

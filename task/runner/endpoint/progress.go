@@ -151,12 +151,12 @@ func (e *Endpoint) putRange(req *http.Request, body []byte) (any, error) {
 func (e *Endpoint) keepRange(now task.ShardRange) {
 	text, _ := json.Marshal(now) // encoding two numbers cannot fail
 	if err := files.WriteWhole(e.Paths.Range, text, 0o600); err != nil {
-		e.Log.Warn("cannot store the range of a shard", "execution", e.info.ExecutionID, "error", err)
+		e.Log.Warn("cannot store the range of a task", "execution", e.info.ExecutionID, "error", err)
 		return // the stored range stays marked as outdated, so the next read asks the leader
 	}
 	e.rangeUnsure = false
 }
 
 func noRange() error {
-	return task.NewProblem(task.ErrNotFound, "this shard has no range", "give the stage a range in the job file, for example shards: {range: 0-999999, size: 10000}")
+	return task.NewProblem(task.ErrNotFound, "this task has no range", "give the stage a range in the job file, for example shards: {range: 0-999999, size: 10000}")
 }

@@ -114,7 +114,7 @@ func (c *Client) lease(ctx context.Context, method string, need time.Duration) (
 	switch left := l.remaining(); {
 	case err != nil:
 	case !l.Valid:
-		err = task.NewProblem(task.ErrStaleFence, "the lease is lost", "stop the task now: its shard may already run on another machine")
+		err = task.NewProblem(task.ErrStaleFence, "the lease is lost", "stop the task now: it may already run on another machine")
 	case left < need:
 		err = task.NewProblem(task.ErrStaleFence, fmt.Sprintf("the lease ends in %s, but %s are needed", left.Round(time.Millisecond), need), "")
 	}

@@ -62,7 +62,7 @@ const (
 	CSV                      // a table with a header, as spreadsheets save it
 )
 
-const splitAdvice = "split the list among several jobs; or send it with files, and let each shard of a range read its own lines"
+const splitAdvice = "split the list among several jobs; or send it with files, and let each task of a range read its own lines"
 
 var (
 	errTooLarge = &Error{fmt.Sprintf("has more than %d MiB, the limit for the items of a job", task.MaxListBytes>>20), splitAdvice}

@@ -177,7 +177,7 @@ func (t table) list() (*List, error) {
 		}
 	}
 	if len(list.Items) == 0 {
-		return nil, &Error{fmt.Sprintf("has a header in line %d, but no rows", header.line), "the first row names the columns, and each further row is a shard. If it is data, add " + sayNoHeader}
+		return nil, &Error{fmt.Sprintf("has a header in line %d, but no rows", header.line), "the first row names the columns, and each further row is a task. If it is data, add " + sayNoHeader}
 	}
 	return list, nil
 }

@@ -148,7 +148,7 @@ func suggestShare(s string) string {
 			return "write " + text
 		}
 	}
-	return "write 95% (from 1% to 100%), the number of shards that must succeed, all or any"
+	return "write 95% (from 1% to 100%), the number of tasks that must succeed, all or any"
 }
 
 // integer parses decimal digits. It returns false for other forms of numbers, because tools disagree about them: 010 is 8 or 10, and 1e3

@@ -70,11 +70,11 @@ func (a *attacher) whyNotOwn(p *ownPattern, st *task.StageSpec, table *itemlist.
 	case st.Workdir != "":
 		return "has a placeholder, but a task with a workdir reads its inputs there", "remove this pattern, or remove the workdir to send the files"
 	case st.ShardsFrom != "" || st.Broadcast:
-		return "has a placeholder, but the shards are not known when the job is submitted", "send the files to all shards, with * for the placeholder"
+		return "has a placeholder, but the tasks are not known when the job is submitted", "send the files to all tasks, with * for the placeholder"
 	case len(st.Items) == 0 && slices.ContainsFunc(p.vars, task.IsItemVar):
-		return "has a placeholder, but there is no list", "add --each, --lines or --csv; in a job file, shards"
+		return "has a placeholder, but there is no list", "add --each, --lines or --csv; in a job file, the key shards"
 	case usesShard && (st.Size > 0 || st.Range != nil || a.o.Survey != nil):
-		return "has the number of the shard, which is not fixed with shards.size or --sync", "name the files after the item"
+		return "has the number of the task, which is not fixed with shards.size or --sync", "name the files after the item"
 	}
 	return p.badVariable(table)
 }
@@ -99,7 +99,7 @@ func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, pa
 	for _, p := range patterns {
 		found := a.matchAll(finder, p, st)
 		if kept := found.remove(common); kept == 0 && len(found.removed) > 0 {
-			a.remarks.addLeftOut(fmt.Sprintf("all shards get the files of %s, such as %s, because another pattern sends them too",
+			a.remarks.addLeftOut(fmt.Sprintf("all tasks get the files of %s, such as %s, because another pattern sends them too",
 				task.ShowFile(p.written), task.ShowFile(found.removed[0])))
 		}
 		for _, name := range slices.Concat(found.names...) {

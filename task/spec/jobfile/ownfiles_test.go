@@ -49,7 +49,7 @@ func TestEachRowGetsItsOwnFiles(t *testing.T) {
 		{`"{id}.txt"`, "a,", " | {id}.txt", ""},
 		{`"{a,0}.{srt,in}"`, "a,", " | 0.in a.srt", ""},
 		{`"{id}.fq", a.fq`, "a,;b,", "; b.fq | a.fq", ""},
-		{`"{id}.fq", a.fq`, "a,", " | a.fq", "all shards get"},
+		{`"{id}.fq", a.fq`, "a,", " | a.fq", "all tasks get"},
 	} {
 		spec, notes := said(ofTable+"["+c.files+"]", withSamples(t, c.rows))
 		if spec == nil {

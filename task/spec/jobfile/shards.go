@@ -73,7 +73,7 @@ func (b *shardBuilder) sourceOf(s *scope, st *task.StageSpec) {
 func (b *shardBuilder) broadcastAlone(s *scope, st *task.StageSpec) {
 	path := join(s.path, "shards")
 	if st.Broadcast && b.places[path] != nil && !b.diags.blamed(path) {
-		b.diags.refuse(path, "shards and broadcast cannot be used together", "remove shards: a broadcast runs one shard on each matching machine")
+		b.diags.refuse(path, "shards and broadcast cannot be used together", "remove shards: a broadcast runs one task on each matching machine")
 	}
 }
 

@@ -17,7 +17,7 @@ var (
 )
 
 // NoCellsInBatch says how a task with several rows gets their cells.
-var NoCellsInBatch = "with size, a shard has several rows, so the variables of the columns are not set. " +
+var NoCellsInBatch = "with size, a task has several rows, so the variables of the columns are not set. " +
 	"{+} and " + paste.Command("lanjobs task next") + " give each row as a line of CSV: split it there, or remove size"
 
 // batch checks shards.size for a list, and that the work uses the items in a way that fits it.
@@ -36,19 +36,19 @@ func (c *checker) batch(s *task.StageSpec) {
 	}
 	switch all := uses(allItems()); {
 	case s.Size == 0 && all != "":
-		c.report("${LANJOBS_ITEMS} and {+} stand for the items of a shard that has several", "add size to shards (--size N), or write ${LANJOBS_ITEM}", all, "shards")
+		c.report("${LANJOBS_ITEMS} and {+} stand for the items of a task that has several", "add size to shards (--size N), or write ${LANJOBS_ITEM}", all, "shards")
 	case s.Size == 0:
 	case s.Size < 0 || s.Size > task.MaxShards:
 		c.report(fmt.Sprintf("shards.size must be 1 to %d", task.MaxShards), "", "shards.size")
 	case len(s.Items) == 0 && s.ShardsFrom == "":
 		c.report("shards.size needs a list or a range", "as in shards: {lines: list.txt, size: 50}", "shards.size")
 	case s.ShardKey != "" || len(s.Weights) > 0 || s.WeightColumn != "":
-		c.report("shard_key and shards.weights need one shard per item; remove size", "", "shards.size")
+		c.report("shard_key and shards.weights need one task per item; remove size", "", "shards.size")
 	case all != "" && (all != "command" || !s.TakesAllItems()):
-		c.report("only ${LANJOBS_ITEMS} in command becomes the items of a shard", "in a script, write: "+paste.Command("while f=$(lanjobs task next); do ...; done"), all)
+		c.report("only ${LANJOBS_ITEMS} in command becomes the items of a task", "in a script, write: "+paste.Command("while f=$(lanjobs task next); do ...; done"), all)
 	case uses(oneItem()) != "" && len(s.Columns) > 0:
 		c.report(NoCellsInBatch, "", uses(oneItem()))
 	case uses(oneItem()) != "":
-		c.report("a shard has several items: use {+} or "+paste.Command("lanjobs task next")+", not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
+		c.report("a task has several items: use {+} or "+paste.Command("lanjobs task next")+", not {} or ${LANJOBS_ITEM}", "in a job file, {+} is ${LANJOBS_ITEMS} in command", uses(oneItem()))
 	}
 }

@@ -66,7 +66,7 @@ func (c *checker) travel(spec *task.Spec, i int) {
 	c.checkpointEvery(s)
 	c.filesFrom(spec, i)
 	if s.ShardKey != "" && spec.FeedsLaterStage(i) {
-		c.report("shard_key skips shards, and the later stage would lack their results", "remove shard_key", "shard_key")
+		c.report("shard_key skips tasks, and the later stage would lack their results", "remove shard_key", "shard_key")
 	}
 	switch {
 	case s.MissingWorkdir == "":
@@ -165,7 +165,7 @@ func badPattern(s *task.StageSpec, pattern string) (what, hint string) {
 
 func (c *checker) reports(s *task.StageSpec) {
 	if len(s.Reports) > maxPatterns || len(s.Reports) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.report(fmt.Sprintf("a stage with reports can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "reports")
+		c.report(fmt.Sprintf("a stage with reports can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", "reports")
 		return
 	}
 	for i, pattern := range s.Reports {
@@ -195,14 +195,14 @@ func (c *checker) checkpointFiles(s *task.StageSpec) {
 	case len(s.CheckpointFiles) == 0:
 		return
 	case len(s.CheckpointFiles) > maxPatterns || max(s.Shards, len(s.Items)) > task.MaxFiles:
-		c.report(fmt.Sprintf("a stage with checkpoint_files can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", key)
+		c.report(fmt.Sprintf("a stage with checkpoint_files can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", key)
 		return
 	case s.Workdir != "" && s.CheckpointEvery == 0: // or checkpointEvery says so
 		c.report("checkpoint_files and workdir cannot be used together: only files of a private directory can be saved and restored",
 			`write checkpoint_files: [] for this stage, or workdir: ""`, key, "workdir")
 	case s.Size > 0:
 		c.report("checkpoint_files and shards.size cannot be used together: a batch has no checkpoints, and resumes at its current item",
-			"write checkpoint_files: [] for this stage, or give each shard one item", key)
+			"write checkpoint_files: [] for this stage, or give each task one item", key)
 	}
 	for i, pattern := range s.CheckpointFiles {
 		if what, hint := badPattern(s, pattern); what != "" {
@@ -213,7 +213,7 @@ func (c *checker) checkpointFiles(s *task.StageSpec) {
 
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.report(fmt.Sprintf("a stage with results can have at most %d patterns and %d shards", maxPatterns, task.MaxFiles), "", "results", "optional_results")
+		c.report(fmt.Sprintf("a stage with results can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", "results", "optional_results")
 		return
 	}
 	if len(s.OptionalResults) > len(s.Results) || slices.ContainsFunc(s.OptionalResults, func(pattern string) bool { return !slices.Contains(s.Results, pattern) }) {
@@ -245,9 +245,9 @@ func (c *checker) results(s *task.StageSpec) {
 			}
 			hint := "write " + strings.TrimSuffix(pattern, ext) + own + ext
 			if ext == "" {
-				hint += ", or " + pattern + "/ if it is a folder in which each shard has files of its own"
+				hint += ", or " + pattern + "/ if it is a folder in which each task has files of its own"
 			}
-			say("would give the results of all shards the same name", hint)
+			say("would give the results of all tasks the same name", hint)
 		}
 	}
 }

@@ -22,15 +22,15 @@ func (c *checker) shards(s *task.StageSpec) {
 	}
 	switch {
 	case sources > 1:
-		c.report("broadcast, shards.from, shards.range and shard items cannot be used together", "", "shards", "broadcast")
+		c.report("broadcast, shards.from, shards.range and a list of items cannot be used together", "", "shards", "broadcast")
 		return
 	case open && s.Shards != 0:
-		c.report(fmt.Sprintf("%d shards are given, but their number is set when the stage starts", s.Shards), "", "shards")
+		c.report(fmt.Sprintf("%d tasks are given, but their number is set when the stage starts", s.Shards), "", "shards")
 	case !open && s.Range == nil:
 		c.between("shards", s.Shards, 1, task.MaxShards)
 	}
 	if n := len(s.Items); n > 0 && s.ShardsFor(n) != s.Shards {
-		c.report(fmt.Sprintf("the stage has %d shards but %d items", s.Shards, n), "", "shards")
+		c.report(fmt.Sprintf("the stage has %d tasks but %d items", s.Shards, n), "", "shards")
 	}
 	for i, v := range s.Items {
 		c.argument("shards.items", i, v)
@@ -39,7 +39,7 @@ func (c *checker) shards(s *task.StageSpec) {
 	c.span(s)
 	c.batch(s)
 	c.table(s)
-	work, what := max(s.Shards, len(s.Items)), "shards" // a batch may be divided down to single items
+	work, what := max(s.Shards, len(s.Items)), "tasks" // a batch may be divided down to single items
 	if s.Size > 0 {
 		what = "items"
 	}
@@ -75,10 +75,10 @@ func (c *checker) span(s *task.StageSpec) {
 	case r.Size < 1 || r.Size > task.MaxRange:
 		c.report(fmt.Sprintf("shards.size %d must be from 1 to %d", r.Size, int64(task.MaxRange)), "", "shards.size")
 	case n > task.MaxShards:
-		c.report(fmt.Sprintf("shards.size %d divides the range into %d shards, but the limit is %d", r.Size, n, task.MaxShards),
+		c.report(fmt.Sprintf("shards.size %d divides the range into %d tasks, but the limit is %d", r.Size, n, task.MaxShards),
 			fmt.Sprintf("write size: %d or more", (r.End-r.Start-1)/task.MaxShards+1), "shards.size", "shards.range")
 	case n != int64(s.Shards):
-		c.report(fmt.Sprintf("the stage has %d shards, but its range has %d pieces", s.Shards, n), "", "shards")
+		c.report(fmt.Sprintf("the stage has %d tasks, but its range has %d pieces", s.Shards, n), "", "shards")
 	}
 }
 
@@ -87,10 +87,10 @@ func (c *checker) weights(s *task.StageSpec, open bool) {
 	case n == 0:
 		return
 	case open:
-		c.report("shards.weights can be a list only if the number of shards is known at submit", "name a column: shards: {from: STAGE.NAME, columns: [file, cost], weights: cost}", "shards.weights")
+		c.report("shards.weights can be a list only if the number of tasks is known at submit", "name a column: shards: {from: STAGE.NAME, columns: [file, cost], weights: cost}", "shards.weights")
 		return
 	case n != s.Shards:
-		c.report(fmt.Sprintf("the stage has %d shards but %d weights", s.Shards, n), "give one weight for each shard, in order", "shards.weights", "shards")
+		c.report(fmt.Sprintf("the stage has %d tasks but %d weights", s.Shards, n), "give one weight for each task, in order", "shards.weights", "shards")
 	}
 	for i, w := range s.Weights {
 		if w < 1 || w > task.MaxWeight {
@@ -128,7 +128,7 @@ func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage st
 		}
 		c.report(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
 	case value == stage && len(stages[index].Results) == 0:
-		c.report(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a shard for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
+		c.report(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a task for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
 	}
 }
 
@@ -196,22 +196,22 @@ func (c *checker) shardKey(spec *task.Spec, i int) {
 	items := len(s.Items) > 0 || s.ShardsFrom != ""
 	switch {
 	case s.Broadcast:
-		c.report("shard_key cannot be used with broadcast, because the shard number of a machine can change", "", "shard_key", "broadcast")
+		c.report("shard_key cannot be used with broadcast, because the task number of a machine can change", "", "shard_key", "broadcast")
 	case has("LANJOBS_ITEM") && !items:
-		c.report("shard_key uses ${LANJOBS_ITEM}, but the shards have no items", "write ${LANJOBS_SHARD}", "shard_key")
+		c.report("shard_key uses ${LANJOBS_ITEM}, but the tasks have no items", "write ${LANJOBS_SHARD}", "shard_key")
 	case s.Shards != 1 && !has("LANJOBS_SHARD") && !has("LANJOBS_ITEM") && !slices.ContainsFunc(uses, s.HasRowVar):
 		hint := "add ${LANJOBS_SHARD}"
 		if items {
 			hint = "add ${LANJOBS_ITEM}"
 		}
-		c.report("shard_key is the same for all shards, so all but one would be skipped", hint, "shard_key")
+		c.report("shard_key is the same for all tasks, so all but one would be skipped", hint, "shard_key")
 	}
 	if has("LANJOBS_SCHEDULED_FOR") && spec.Schedule == nil {
 		c.report("shard_key uses ${LANJOBS_SCHEDULED_FOR}, but the job has no schedule", "", "shard_key")
 	}
 	for j := range i {
 		if spec.Stages[j].ShardKey == key && !has("LANJOBS_STAGE") {
-			c.report(fmt.Sprintf("shard_key is the same as in the stage %s, so its shards would make lanjobs skip these", names.Quote(spec.Stages[j].Name)), "add ${LANJOBS_STAGE}", "shard_key")
+			c.report(fmt.Sprintf("shard_key is the same as in the stage %s, so its tasks would make lanjobs skip these", names.Quote(spec.Stages[j].Name)), "add ${LANJOBS_STAGE}", "shard_key")
 			return
 		}
 	}

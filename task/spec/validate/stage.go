@@ -57,7 +57,7 @@ func (c *checker) stageSpec(s *task.StageSpec) {
 	hasItem := len(s.Items) > 0 || s.ShardsFrom != ""
 	hasOneFileEach := hasItem && s.Size <= 0 && len(s.Columns) == 0
 	if s.ItemIsStdin && !hasOneFileEach {
-		c.report("stdin: item needs one file for each shard", "write shards: {files: [GLOB]}, without size", "stdin")
+		c.report("stdin: item needs one file for each task", "write shards: {files: [GLOB]}, without size", "stdin")
 	}
 	switch s.OnSleep {
 	case "", task.OnSleepRelease, task.OnSleepKeep, task.OnSleepFinish:

@@ -72,7 +72,7 @@ func (c *checker) weightColumn(s *task.StageSpec) {
 	case len(s.Weights) > 0:
 		c.report(key+" is either a list or a column, not both", "", key)
 	case len(s.Columns) == 0:
-		c.report(fmt.Sprintf("%s names the column %s, but the shards have no columns", key, name), "write a list, as in weights: [3, 1], or use shards.csv or shards.columns", key, "shards")
+		c.report(fmt.Sprintf("%s names the column %s, but the tasks have no columns", key, name), "write a list, as in weights: [3, 1], or use shards.csv or shards.columns", key, "shards")
 	case column < 0:
 		c.report(fmt.Sprintf("%s names %s, but the table has no such column", key, name), "it has "+wording.FirstFew(s.ShownColumns(), 12, ", "), key)
 	default:

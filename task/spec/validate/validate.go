@@ -89,7 +89,7 @@ func Each(spec *task.Spec, now time.Time, say func(Violation)) {
 	}
 	c.stage = -1
 	if total > task.MaxShards {
-		c.report(fmt.Sprintf("all stages together have more than %d shards", task.MaxShards), "", "stages")
+		c.report(fmt.Sprintf("all stages together have more than %d tasks", task.MaxShards), "", "stages")
 	}
 	c.size(spec)
 }

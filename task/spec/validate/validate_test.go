@@ -80,7 +80,7 @@ func TestInvalidSpecsFromClientsAreRefused(t *testing.T) {
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = 0 }},
 		{"stages[0].shards: ", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = math.MaxInt }},
 		{"stages: all stages together", func(_ *task.Spec, a, _ *task.StageSpec) { a.Shards = task.MaxShards }},
-		{`stages[1].shards: stage "b": the stage has 3 shards but 2 items`, func(_ *task.Spec, _, b *task.StageSpec) { b.Shards = 3 }},
+		{`stages[1].shards: stage "b": the stage has 3 tasks but 2 items`, func(_ *task.Spec, _, b *task.StageSpec) { b.Shards = 3 }},
 		{"stages[1].shards.items[1]: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Items[1] = "\x00" }},
 		{"stages[1].parallelism: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Parallelism = 3 }},
 		{"stages[1].parallelism: ", func(_ *task.Spec, _, b *task.StageSpec) { b.Parallelism = -1 }},

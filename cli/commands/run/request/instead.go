@@ -45,7 +45,7 @@ var instead = map[string]string{
 	"lb":            linesAtOnce,
 	"ungroup":       linesAtOnce,
 	"u":             linesAtOnce,
-	"group":         "To print each shard's output whole, write: -k",
+	"group":         "To print each task's output whole, write: -k",
 	"bar":           progress,
 	"eta":           progress,
 	"progress":      progress,
@@ -94,8 +94,8 @@ var instead = map[string]string{
 var (
 	listFile     = "For each line of a file, write: --lines FILE"
 	severalItems = "To give a command 10 items at once, write: --size 10 -- COMMAND {+}"
-	atOnce       = "To run at most 4 shards at once, write: -j 4"
-	tagged       = "Without -k, each line begins with the name of its shard. For each item together with its output, write: -o json"
+	atOnce       = "To run at most 4 tasks at once, write: -j 4"
+	tagged       = "Without -k, each line begins with the name of its task. For each item together with its output, write: -o json"
 	linesAtOnce  = "Without -k, lines appear at once"
 	progress     = "At a terminal, run shows its progress by itself"
 	resume       = "To run only the items that are new, have changed or have failed, write: --sync"

@@ -90,7 +90,7 @@ func (r *Request) readList(g given) (err error) {
 		switch {
 		case !g.has(string(repeat)), isSwitch && !g.isOn(string(repeat)):
 		case r.List.Repeat != Once:
-			return usage("--%s and --%s cannot be used together: each of them says which shards the job has", repeat, r.List.Repeat)
+			return usage("--%s and --%s cannot be used together: each of them says which tasks the job has", repeat, r.List.Repeat)
 		default:
 			r.List.Repeat = repeat
 		}

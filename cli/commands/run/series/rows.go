@@ -46,13 +46,13 @@ func (s *Series) checkRows(c *command.Call) error {
 	usesShardNumber := strings.Contains(strings.Join(st.Texts(), " "), "LANJOBS_SHARD")
 	switch {
 	case len(s.Outline.Stages) > 1, s.IsSingle() && hasOtherShards:
-		return c.Usage("--sync cannot tell the shards of --set apart. Give the list with --each, --lines or --csv")
+		return c.Usage("--sync cannot tell the tasks of --set apart. Give the list with --each, --lines or --csv")
 	case st.Size > 0:
-		return c.Usage("--sync needs one shard for each row, to know whose output arrives. Remove --size")
+		return c.Usage("--sync needs one task for each row, to know whose output arrives. Remove --size")
 	case st.ShardKey != "" || s.Outline.IdempotencyKey != "":
 		return c.Usage("--sync decides itself which rows run. Remove shard_key and idempotency_key")
 	case !s.IsSingle() && usesShardNumber:
-		return c.Usage("with --sync, the number and the count of shards differ from run to run. Instead of {#} or $LANJOBS_SHARD, use a column of the list, such as {seed}")
+		return c.Usage("with --sync, the number and the count of tasks differ from run to run. Instead of {#} or $LANJOBS_SHARD, use a column of the list, such as {seed}")
 	}
 	return nil
 }

@@ -80,11 +80,11 @@ func (s *Series) Check(c *command.Call) error {
 	}
 	switch {
 	case st.Size > 0:
-		return c.Usage("--sync needs one shard for each file, to know whose results arrive. Remove --size or shards.size")
+		return c.Usage("--sync needs one task for each file, to know whose results arrive. Remove --size or shards.size")
 	case st.ShardKey != "" || s.Outline.IdempotencyKey != "":
 		return c.Usage("--sync decides itself which files run. Remove shard_key and idempotency_key")
 	case strings.Contains(strings.Join(slices.Concat(st.Results, st.Command), " "), "${LANJOBS_SHARD}"):
-		return c.Usage("with --sync, the number of a shard differs from run to run. Name the results after their files: write {/.} instead of {#}")
+		return c.Usage("with --sync, the number of a task differs from run to run. Name the results after their files: write {/.} instead of {#}")
 	}
 	for _, dir := range s.SourceDirs() {
 		if _, err := os.Stat(dir); err != nil {

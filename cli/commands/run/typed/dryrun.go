@@ -114,7 +114,7 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 	if st.HasBlocks() {
 		parts = append(parts, "standard input")
 	} else if own := slices.Concat(st.FilesOfItems()...); len(own) > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s), each to its shard", wording.Count(len(own), "file"), task.Bytes(task.TotalSize(own))))
+		parts = append(parts, fmt.Sprintf("%s (%s), each to its task", wording.Count(len(own), "file"), task.Bytes(task.TotalSize(own))))
 	}
 	if len(parts) == 0 {
 		return "nothing"
