@@ -139,7 +139,7 @@ func TestRefusedRequestsOfABatchChangeNothing(t *testing.T) {
 	for want, c := range map[string]Command{
 		"but 2 is next":        next(0, 0, fence, 3),
 		"lease lost":           next(0, 0, fence+1, 2),
-		"two items of a shard": next(0, 0, fence, 2, file("out", "2")),
+		"two items of a task":  next(0, 0, fence, 2, file("out", "2")),
 		"at most":              heavy,
 		"no checkpoints":       &Checkpoint{Ref: ref, Fence: fence, Seq: 1},
 		"has no range":         &Cursor{Ref: ref, Fence: fence, Cursor: 5},

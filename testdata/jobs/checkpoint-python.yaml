@@ -1,4 +1,4 @@
-# Checkpoints from Python. With check=True, the task ends if it has lost its task.
+# Checkpoints from Python. With check=True, the task ends if it has lost its lease.
 name: checkpoint-python
 shards: 2
 shell: python3

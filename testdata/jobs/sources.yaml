@@ -48,7 +48,7 @@ stages:
       done
   - name: merge
     run: |
-      lanjobs task inputs count > "$LANJOBS_DIR/all"             # task, name, value
+      lanjobs task inputs count > "$LANJOBS_DIR/all"             # shard, name, value
       awk -F'\t' '{ split($3, v, " "); f += v[1]; l += v[2]; w += v[3] } END { print f, l, w }' "$LANJOBS_DIR/all" > "$LANJOBS_DIR/sum"
       read -r files lines words < "$LANJOBS_DIR/sum"
       test "$files" -eq "$(lanjobs task input init.files)"

@@ -11,7 +11,7 @@ import (
 
 var (
 	// shardAsName matches the word as a flag, as a key of a job file or of JSON, and in a sentence that names such a key.
-	shardAsName = regexp.MustCompile(`--shards|"shards?"|\bshards?(:|=|\.\w)|except shards,|files or shards`)
+	shardAsName = regexp.MustCompile(`--shards|"shards?"|\bshards?(:|=|\.\w)|(except|slots,) shards,|files or shards`)
 	shardAsWord = regexp.MustCompile(`\b[Ss]hards?\b`)
 )
 

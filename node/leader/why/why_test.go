@@ -174,7 +174,7 @@ func TestSentences(t *testing.T) {
 			c.grant("j", "b", 2)
 			c.do(&fsm.SetOnline{Node: "b"})
 		}},
-		{"a shard failed", gpu, func(c *cluster) {
+		{"a task failed", gpu, func(c *cluster) {
 			tok := c.grant("j", "b", 0)[0]
 			c.do(&fsm.Report{Node: "b", Ended: []task.Report{{Job: "j", Fence: tok, Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}}})
 		}},
