@@ -137,12 +137,12 @@ func TestRefusedRequestsOfABatchChangeNothing(t *testing.T) {
 	ref, heavy := task.ShardRef{Job: "j1"}, next(0, 0, fence, 2)
 	heavy.Step.Outputs = []task.KV{{Name: "a", Value: strings.Repeat("x", task.MaxShardOutputBytes)}}
 	for want, c := range map[string]Command{
-		"but 2 is next":        next(0, 0, fence, 3),
-		"lease lost":           next(0, 0, fence+1, 2),
-		"two items of a task":  next(0, 0, fence, 2, file("out", "2")),
-		"at most":              heavy,
-		"no checkpoints":       &Checkpoint{Ref: ref, Fence: fence, Seq: 1},
-		"has no range":         &Cursor{Ref: ref, Fence: fence, Cursor: 5},
+		"but 2 is next":       next(0, 0, fence, 3),
+		"lease lost":          next(0, 0, fence+1, 2),
+		"two items of a task": next(0, 0, fence, 2, file("out", "2")),
+		"at most":             heavy,
+		"no checkpoints":      &Checkpoint{Ref: ref, Fence: fence, Seq: 1},
+		"has no range":        &Cursor{Ref: ref, Fence: fence, Cursor: 5},
 	} {
 		before := l.s.Digest()
 		if r, _ := l.s.ApplyEntry(l.s.Index, &Entry{Wall: l.s.Wall, Commands: []Command{c}}); r[0].Err == nil || !strings.Contains(r[0].Err.Detail, want) || l.s.Digest() != before {
