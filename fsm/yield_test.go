@@ -51,7 +51,7 @@ func (w *world) yieldCommand() Command {
 func TestRandomHistoriesCountFrozenTime(t *testing.T) {
 	tier.Slow(t)
 	freezes := 0
-	for seed := range int64(8) {
+	for seed := range int64(24) {
 		m := newMachine(t, seeded(seed))
 		m.upgraded = true
 		frozen, idle := map[task.Fence]bool{}, map[task.Fence]task.Millis{}
