@@ -78,3 +78,17 @@ func TestAnExecTeachesNothingAboutItsMachine(t *testing.T) {
 		t.Errorf("lacks: %+v", v.Lacks)
 	}
 }
+
+func TestAnExecCostsNoTurnUnderANewLeader(t *testing.T) {
+	o := newOffice(t, 1, 1)
+	o.apply(&fsm.SetQueue{Name: task.DefaultQueue, Max: new(2)})
+	for range 2 {
+		o.hand("a", 1, pipeline(50, "a"))
+		o.hand("b", 1, pipeline(50, "b"))
+	}
+	spec, _ := json.Marshal(task.NewExec(o.running[0], []string{"ls"}))
+	o.apply(&fsm.SubmitJob{Job: "x", Spec: spec, Digest: spec, By: "a@pc"})
+	o.apply(plan.PlaceExecs(o.s, anyNode)...)
+	o.memory = plan.NewMemory()
+	o.wantStarts("a b a b")
+}

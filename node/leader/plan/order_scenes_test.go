@@ -231,3 +231,34 @@ func TestUrgentWorkHoldsTheMachineOfAnEndingTask(t *testing.T) {
 		o.wantStartWithin("urgent", 1, ends)
 	}
 }
+
+// The job in the lock has the oldest turn of all, because its person has started nothing on n0. But that person offers the older job.
+func TestAJobInALockPassesNobodyWithATurnOfItsOwn(t *testing.T) {
+	for colleagues, want := range []string{"c b a anywhere locked", "c b a b anywhere locked"} {
+		o := newOffice(t, 1, 1, 1)
+		o.hand("c", 1, onlyOn("n0", pipeline(50, "c")))
+		o.hand("b", 1, onlyOn("n1", pipeline(50, "b")))
+		o.hand("a", 1, onlyOn("n2", pipeline(50, "a")))
+		o.store("a", 1, pipeline(50, "anywhere"))
+		o.store("a", 1, o.queued(fsm.SetQueue{Max: new(1)}, onlyOn("n0", pipeline(50, "locked"))))
+		o.hand("b", colleagues, pipeline(50, "b"))
+		for range colleagues + 2 {
+			o.endOn("n0")
+		}
+		o.wantStarts(want)
+	}
+}
+
+// A memory job waits for no CPU, so its hold alone keeps none. A GPU job behind such holds counts theirs.
+func TestHeldCPUsLeaveASlotFreeOnlyForAJobThatWaitsForThem(t *testing.T) {
+	for gpuJobs, want := range []string{"running plain", "running"} {
+		o := newOffice(t, 3)
+		o.hand("a", 1, needing(task.Resources{MemoryMB: gib, MilliGPU: 1000}, pipeline(80, "running")))
+		o.store("a", 3, needing(task.Resources{MemoryMB: gib, MilliGPU: 200}, pipeline(80, "memory")))
+		o.store("a", gpuJobs, onAPartOfTheGPU(200, pipeline(80, "gpu")))
+		o.hand("a", 1, pipeline(0, "plain"))
+		if got := strings.Join(o.started, " "); got != want {
+			t.Errorf("with %d GPU jobs the starts are %q, want %q", gpuJobs, got, want)
+		}
+	}
+}
