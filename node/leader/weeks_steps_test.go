@@ -341,8 +341,7 @@ func (p *seenPass) canStart(s *passStage) bool {
 	return slices.ContainsFunc(machines, func(node task.NodeID) bool {
 		_, isClear := p.fitsOn(s, node)
 		comesLast := node == p.view.Self && slices.ContainsFunc(machines, isAboutToAsk)
-		hasFailedHere := s.job.Stages[s.stage].FailuresOn(node).OfTask > 0
-		return isClear && p.isOpen(node, s) && !comesLast && !hasFailedHere
+		return isClear && p.isOpen(node, s) && !comesLast && !p.mayAvoid(s.seenStage, node)
 	})
 }
 
@@ -367,8 +366,8 @@ func (p *seenPass) canHold(s *passStage) bool {
 		return isInLine && other.job.Priority == s.job.Priority && other.job.Seq < s.job.Seq && other.spec().Resources == s.spec().Resources
 	}
 	holdsVacancy := func(h seenHold) bool { return h.sharesLimit(s.seenStage) }
-	hasRunBefore := s.job.Shard(s.stage, 0).Tries > 0
-	if !s.isLarge || hasRunBefore || s.running > 0 || slices.ContainsFunc(p.stages, isAlike) || slices.ContainsFunc(p.held, holdsVacancy) {
+	mayAvoidMachines := s.job.Shard(s.stage, 0).Tries > 0 && len(p.rooms) > 1
+	if !s.isLarge || mayAvoidMachines || s.running > 0 || slices.ContainsFunc(p.stages, isAlike) || slices.ContainsFunc(p.held, holdsVacancy) {
 		return false
 	}
 	q := p.state.Queues.Get(s.job.Queue())
