@@ -352,11 +352,22 @@ func (p *seenPass) isOpen(node task.NodeID, s *passStage) bool {
 	}
 	isKept := func(t seenTask) bool {
 		waitsForIt := func(other *passStage) bool {
-			return ranksHigher(other.seenStage) && (other.sharesLimit(t.seenStage) || !t.spec().Resources.Ordinary())
+			return ranksHigher(other.seenStage) && (other.sharesLimit(t.seenStage) || !t.spec().Resources.Ordinary() || p.getsCores(other, node))
 		}
 		return t.node == node && (ranksHigher(t.seenStage) || slices.ContainsFunc(p.stages, waitsForIt))
 	}
 	return p.view.Nodes[node].Want > 0 && !p.failing[node] && !slices.ContainsFunc(p.ending, isKept)
+}
+
+// getsCores reports whether the tasks that end on a machine give back the CPUs that a holding stage lacks there.
+func (p *seenPass) getsCores(s *passStage, node task.NodeID) bool {
+	after := p.rooms[node].clone()
+	for _, t := range p.ending {
+		if t.node == node {
+			after.milliCPU -= t.spec().Resources.Booked().MilliCPU
+		}
+	}
+	return s.hasHeld && s.suits(after.info) && !p.rooms[node].hasCores(s.seenStage) && after.hasCores(s.seenStage)
 }
 
 // canHold reports whether a large stage is the oldest of its line to ask for some room, and has a machine and a queue in which nothing is held.

@@ -24,7 +24,6 @@ type ending struct {
 type jobEnds struct {
 	inStage    []int // how many tasks
 	hasFailure bool
-	floor      rank
 }
 
 // eachEnding yields the leases that the next entry ends, with their outcomes.
@@ -55,11 +54,8 @@ func (p *placer) findEndings() (all []ending) {
 			all = append(all, ending{on: p.members[at], lease: l})
 		}
 	}
-	for seq, e := range ends {
-		e.floor = p.floorAfter(p.State.Jobs.BySeq(seq), e)
-	}
-	for i := range all {
-		all[i].floor = ends[all[i].lease.Seq].floor
+	for i, e := range all {
+		all[i].floor = p.floorAfter(p.State.Jobs.BySeq(e.lease.Seq), ends[e.lease.Seq])
 	}
 	return all
 }
@@ -123,17 +119,31 @@ func (e *jobEnds) leavesUnfinished(j *fsm.Job, stage int) bool {
 // descendTo takes the room of those ending tasks out of this call that may let work above a rank start. Call it before work of that rank is
 // granted.
 func (p *placer) descendTo(r rank) {
-	onOffer := p.endings[:0]
-	for _, e := range p.endings {
-		if e.floor <= r && !p.queueWaitsAbove(p.State.Jobs.BySeq(e.lease.Seq), r) && !p.mayFreeRoomAbove(e.lease, r) {
-			onOffer = append(onOffer, e)
-			continue
+	p.endings = slices.DeleteFunc(p.endings, func(e ending) bool {
+		isKept := e.floor > r || p.queueWaitsAbove(p.State.Jobs.BySeq(e.lease.Seq), r) || p.mayFreeRoomAbove(e.lease, r)
+		if isKept {
+			e.on.withhold(e.lease)
 		}
-		before := e.on.free
-		e.on.withhold(e.lease)
-		p.free -= before - e.on.free
+		return isKept
+	})
+	p.free = 0
+	for _, m := range p.members {
+		waitsForEnds := func(h *hold) bool { return h.of.rank > r && m.fitsAfterEnds(h) }
+		if m.free > 0 && slices.ContainsFunc(p.holds, waitsForEnds) {
+			m.withheld += m.free
+			m.free = 0
+		}
+		p.free += m.free
 	}
-	p.endings = onOffer
+}
+
+// fitsAfterEnds reports whether the ending tasks give back all that a holding stage lacks on the machine, wherever its hold lies.
+func (m *member) fitsAfterEnds(h *hold) bool {
+	var change amounts
+	for _, fence := range m.ending() {
+		change = change.minus(m.usedBy(m.view.State.Leases.Get(fence)))
+	}
+	return m.overbooked(h.need, amounts{}) > 0 && m.overbooked(h.need, change) == 0 && h.of.machines.has(m)
 }
 
 // withhold keeps the slot and the GPUs of an ending task, and its vacancy in a queue with a limit per machine, for the next call of Place.

@@ -129,11 +129,16 @@ func (o *office) commit(reports ...fsm.Command) {
 // endOldest lets the oldest task succeed.
 func (o *office) endOldest() {
 	o.t.Helper()
+	o.commit(o.reportOldest())
+	o.fill()
+}
+
+// reportOldest returns the report of a success for the oldest task.
+func (o *office) reportOldest() *fsm.Report {
 	l := o.s.Leases.Get(o.running[0])
 	o.running = o.running[1:]
 	ended := task.Report{Job: l.Ref.Job, Stage: l.Ref.Stage, Shard: l.Ref.Shard, Fence: l.Fence, Outcome: task.Outcome{End: task.EndExited, RunMillis: task.Minute}}
-	o.commit(&fsm.Report{Node: l.Node, Ended: []task.Report{ended}})
-	o.fill()
+	return &fsm.Report{Node: l.Node, Ended: []task.Report{ended}}
 }
 
 // fill calls Place until it grants nothing, and returns the number of entries with grants.

@@ -262,3 +262,18 @@ func TestHeldCPUsLeaveASlotFreeOnlyForAJobThatWaitsForThem(t *testing.T) {
 		}
 	}
 }
+
+// Both machines become empty in one entry, and the next stage of the urgent job may take either.
+func TestALowerPriorityLeavesEachMachineThatEndingTasksEmpty(t *testing.T) {
+	o := newOffice(t, 2, 2)
+	allCores := task.Resources{MilliCPU: 4000}
+	o.hand("a", 1, onlyOn("n0", needing(allCores, pipeline(60, "first"))))
+	o.hand("a", 1, pipeline(100, "urgent1", "urgent2"))
+	o.hand("a", 1, needing(allCores, pipeline(60, "second")))
+	o.hand("a", 1, onlyOn("n1", needing(task.Resources{MemoryMB: gib}, pipeline(50, "low"))))
+	o.commit(o.reportOldest(), o.reportOldest())
+	o.fill()
+	if got := strings.Join(o.started, " "); got != "first urgent1 urgent2 second low" {
+		t.Errorf("the starts are %q", got)
+	}
+}
