@@ -69,10 +69,10 @@ func (p *placer) floorAfter(j *fsm.Job, ends *jobEnds) rank {
 	return rank(j.Priority)
 }
 
-// queueWaitsAbove reports whether a job's queue is full, with the grants of this call, while work above a rank waits in it.
-func (p *placer) queueWaitsAbove(j *fsm.Job, r rank) bool {
-	q := p.queueOf(j)
-	if q.Paused || q.room > 0 {
+// queueWaitsAbove reports whether the queue of an ending task is full, with the grants and holds so far, while work above a rank waits in it.
+func (p *placer) queueWaitsAbove(e ending, r rank) bool {
+	q := p.queueOf(p.State.Jobs.BySeq(e.lease.Seq))
+	if q.Paused || q.room > 0 && e.on.holderOfLastVacancy(q, p.holds) == nil {
 		return false
 	}
 	hasCleanup := slices.ContainsFunc(p.cleanups, func(other *fsm.Job) bool { return other.Queue() == q.Name })
@@ -120,7 +120,7 @@ func (e *jobEnds) leavesUnfinished(j *fsm.Job, stage int) bool {
 // granted.
 func (p *placer) descendTo(r rank) {
 	p.endings = slices.DeleteFunc(p.endings, func(e ending) bool {
-		isKept := e.floor > r || p.queueWaitsAbove(p.State.Jobs.BySeq(e.lease.Seq), r) || p.mayFreeRoomAbove(e.lease, r)
+		isKept := e.floor > r || p.queueWaitsAbove(e, r) || p.mayFreeRoomAbove(e.lease, r)
 		if isKept {
 			e.on.withhold(e.lease)
 		}

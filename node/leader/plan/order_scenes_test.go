@@ -277,3 +277,15 @@ func TestALowerPriorityLeavesEachMachineThatEndingTasksEmpty(t *testing.T) {
 		t.Errorf("the starts are %q", got)
 	}
 }
+
+// The GPU job holds one vacancy of the queue, and the ending task gives back the other.
+func TestUrgentWorkGetsTheSlotOfATaskThatEndsBesideAHeldVacancy(t *testing.T) {
+	o := newOffice(t, 1, 1)
+	two := fsm.SetQueue{Max: new(2)}
+	o.hand("a", 1, o.queued(two, onlyOn("n0", pipeline(50, "ending"))))
+	o.hand("a", 1, onlyOn("n1", onTheGPU(pipeline(50, "busy"))))
+	o.store("a", 1, o.queued(two, onlyOn("n1", onTheGPU(pipeline(100, "gpu")))))
+	o.store("a", 1, o.queued(two, pipeline(100, "urgent")))
+	o.hand("a", 1, pipeline(50, "low"))
+	o.wantStarts("ending busy urgent")
+}
