@@ -289,3 +289,15 @@ func TestUrgentWorkGetsTheSlotOfATaskThatEndsBesideAHeldVacancy(t *testing.T) {
 	o.hand("a", 1, pipeline(50, "low"))
 	o.wantStarts("ending busy urgent")
 }
+
+// A cleanup starts before any hold is made, so it cannot tell from the holds whose turn is kept.
+func TestACleanupLeavesALargeJobItsKeptTurn(t *testing.T) {
+	o := newOffice(t, 4, 4)
+	o.hand("a", 2, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a"))))
+	o.hand("a", 1, onAPartOfTheGPU(500, pipeline(50, "a")))
+	o.hand("b", 1, onlyOn("n1", pipeline(50, "stop", "start")))
+	o.hand("a", 50, onAPartOfTheGPU(500, pipeline(50, "a")))
+	o.store("b", 1, onTheGPU(pipeline(50, "large")))
+	o.hand("b", 1, onAPartOfTheGPU(500, pipeline(50, "b")))
+	o.wantStartWithin("large", 4, "n0", "n1", "n1", "n0")
+}
