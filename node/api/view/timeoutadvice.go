@@ -11,10 +11,10 @@ import (
 
 // hiddenWork is what the run times of a stage's successful attempts leave out. It can make a suggested timeout too short.
 type hiddenWork struct {
-	hasResumed   bool         // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
-	longestUnfinished   task.Millis  // the longest attempt that still runs, or that a timeout has stopped
-	timedOut     task.Numbers // the shards that have failed or wait because their last attempt timed out
-	hasCancelled bool         // somebody has cancelled a single shard
+	hasResumed        bool         // a shard has succeeded from a checkpoint, so its last attempt did only a part of the work
+	longestUnfinished task.Millis  // the longest attempt that still runs, or that a timeout has stopped
+	timedOut          task.Numbers // the shards that have failed or wait because their last attempt timed out
+	hasCancelled      bool         // somebody has cancelled a single shard
 }
 
 // hiddenWorkOf reads every shard of a stage, because a sample would miss the one slow item.

@@ -46,7 +46,8 @@ func (o *Outlook) RivalsOf(j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 	}
 	own := p.cursorAt(j, stage)
 	own.place = p.placeOf(own)
-	ownTurns := 0 // how many jobs of the same person take a turn first
+	ownTurns := 0                      // how many jobs of the same person take a turn first
+	nextIn := map[*queue]task.Person{} // whose job is next in each queue
 	for rest := o.waiting; len(rest) > 0; {
 		first := rest[0]
 		why := notAhead
@@ -55,7 +56,9 @@ func (o *Outlook) RivalsOf(j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 				why = min(why, precedence(rest[0], own))
 			}
 		}
-		if why == notAhead {
+		nextIn[first.queue] = cmp.Or(nextIn[first.queue], first.job.Person())
+		isLockedOut := first.queue != own.queue && first.queue.IsLock() && nextIn[first.queue] != first.job.Person()
+		if why == notAhead || why > ByPriority && isLockedOut {
 			continue
 		}
 		at := slices.IndexFunc(all, func(r Rivals) bool { return r.Precedence == why && r.Person == first.job.Person() })
