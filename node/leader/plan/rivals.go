@@ -47,6 +47,7 @@ func (o *Outlook) RivalsOf(j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 	own := p.cursorAt(j, stage)
 	own.place = p.placeOf(own)
 	ownTurns := 0                      // how many jobs of the same person take a turn first
+	offered := map[int]*cursor{}       // the offer of each colleague, by the index of their rivals
 	nextIn := map[*queue]task.Person{} // whose job is next in each queue
 	for rest := o.waiting; len(rest) > 0; {
 		first := rest[0]
@@ -67,14 +68,19 @@ func (o *Outlook) RivalsOf(j *fsm.Job, stage int) (all []Rivals, isCut bool) {
 			all = append(all, Rivals{Precedence: why, Person: first.job.Person(), First: first.job})
 		}
 		all[at].Jobs++
-		if why != ByTakingTurns || all[at].Jobs == 1 && p.goesBefore(first, own) {
+		if why != ByTakingTurns {
 			all[at].Ahead++
+		} else if offered[at] == nil || first.Before(offered[at]) {
+			offered[at] = first
 		}
 		if why > ByPriority && first.job.Person() == j.Person() {
 			ownTurns++
 		}
 	}
 	for i, r := range all {
+		if offered[i] != nil && p.goesBefore(offered[i], own) {
+			r.Ahead = 1
+		}
 		all[i].Ahead = min(r.Ahead+ownTurns, r.Jobs)
 	}
 	slices.SortStableFunc(all, func(a, b Rivals) int { return int(a.Precedence) - int(b.Precedence) })

@@ -183,7 +183,7 @@ func sayRivals(r plan.Rivals, asker task.Person, isCut bool) string {
 	case plan.ByAge:
 		return "comes after " + jobs + ", because older jobs go first"
 	}
-	return sayTurns(r, jobs)
+	return "takes turns with " + jobs
 }
 
 // sayHigherPriority names the highest priority of the jobs. The others may have lower ones.
@@ -192,14 +192,6 @@ func sayHigherPriority(r plan.Rivals, jobs string) string {
 		return fmt.Sprintf("comes after %s, with priorities up to %d", jobs, r.First.Priority)
 	}
 	return fmt.Sprintf("comes after %s, with priority %d", jobs, r.First.Priority)
-}
-
-// sayTurns says whether the stage or the other person is next.
-func sayTurns(r plan.Rivals, jobs string) string {
-	if r.Ahead == 0 {
-		return "takes turns with " + jobs + "; this job has the next turn"
-	}
-	return "takes turns with " + jobs + "; " + wording.Plural(r.Ahead, "starts before this job", "start before this job")
 }
 
 // sayFewerTasks names a single job by its name alone, and its person only if that is a colleague.
