@@ -18,8 +18,9 @@ type proc struct {
 	origin origin
 
 	// These two are for Measure.
-	session  int   // set only on Unix
-	resident int64 // its memory in bytes; set only on Windows
+	session int // set only on Unix
+	//lint:ignore U1000 only Windows lists the memory together with the processes
+	resident int64 // its memory in bytes
 }
 
 type id struct {
