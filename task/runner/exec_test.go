@@ -140,6 +140,7 @@ func TestAnExecRunsAsTheUserOfItsTarget(t *testing.T) {
 }
 
 func TestAnExecGetsNoUserThatAJobCannotGet(t *testing.T) {
+	tier.Medium(t)
 	_, withdrawn := asRoot(t)
 	pr := &preparer{cfg: &Config{RunAs: "nobody"}}
 	for name, owner := range map[string]files.Owner{"a permitted launcher": {}, "a user who is no longer allowed": withdrawn.Owner()} {
