@@ -429,7 +429,7 @@ func (e jobEdit) unstart() {
 		return
 	}
 	e.j.Started, e.j.StartedUptime = 0, 0
-	e.setState(task.JobPending, "none of its tasks could start")
+	e.setState(task.JobPending, "none of its shards could start")
 	e.s.Jobs.watch(e.j)
 }
 

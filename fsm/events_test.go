@@ -187,7 +187,7 @@ func TestAuditLogRecordsJobLifecycle(t *testing.T) {
 		"lease.release j1/main/2 3-0 >failed exit 1",
 		"shard.state j1/main/2 3-0 running>failed exit 1, attempt 1 of 1",
 		"lease.expire j1/main/3 4-0 >pending assignment never confirmed until 30005, ttl 0, renewed 0",
-		"lease.refuse j1/main/3 4-0 result (exit 0) refused: the attempt no longer holds the task",
+		"lease.refuse j1/main/3 4-0 result (exit 0) refused: the attempt no longer holds the shard",
 		"job.cancel j1// enough",
 		"stage.state j1/main/ open>cancelled enough",
 		"job.state j1// running>cancelled enough",

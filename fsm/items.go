@@ -187,7 +187,7 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 		d.Delivered = x.Delivered
 	})
 	done.move(task.ShardSucceeded)
-	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in task " + itoa(e.k)})
+	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
 }
 
 // printsAgain reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and

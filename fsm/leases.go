@@ -373,7 +373,7 @@ func (s *State) holder(ref task.ShardRef, fence task.Fence, what string) (shardE
 // refuseStale logs the use of an outdated fence and returns the error for it. from is the node that sent the fence, if known.
 func (s *State) refuseStale(ref task.ShardRef, fence task.Fence, from task.NodeID, what string) *task.Problem {
 	ev := task.Event{Kind: task.EventLeaseRefuse, Job: clipID(ref.Job), Shards: itoa(ref.Shard), Fence: fence, Execution: fence.Execution(),
-		Node: clipID(from), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the task"}
+		Node: clipID(from), NodeName: s.Nodes.name(from), Reason: what + " refused: the attempt no longer holds the shard"}
 	if j := s.Jobs.Get(ref.Job); j != nil && ref.Stage >= 0 && ref.Stage < len(j.Stages) {
 		ev.JobName, ev.Stage = j.Spec.Name, j.Spec.Stages[ref.Stage].Name
 	}

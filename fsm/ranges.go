@@ -111,7 +111,7 @@ func (e shardEdit) divide(keep, give task.ShardRange) shardEdit {
 	e.change(func(x *Extra) { x.Range = &keep })
 	fresh.change(func(x *Extra) { x.Range = &give })
 	e.emit(task.EventShardSplit, task.Event{To: itoa(part),
-		Reason: "the range from " + strconv.FormatInt(give.Start, 10) + " up to " + strconv.FormatInt(give.End, 10) + " moved to the new task " + itoa(part)})
+		Reason: "the range from " + strconv.FormatInt(give.Start, 10) + " up to " + strconv.FormatInt(give.End, 10) + " moved to the new shard " + itoa(part)})
 	return fresh
 }
 
