@@ -65,7 +65,7 @@ func restore(d *harness.Desk, commit string, flags ...string) {
 // changing lists the JSON fields whose values depend on when and where they are asked for, or are sentences for people. names.txt checks
 // that they exist.
 var changing = strings.Fields(`index term version level cluster_clock_ms since load addresses next limits cpus slots macs laptop os arch cpu_score storage
-	age_seconds seen_seconds left_seconds oldest_wait_seconds checkpoint_age_seconds note retry_notes sentence when why alerts`)
+	age_seconds seen_seconds left_seconds oldest_wait_seconds checkpoint_age_seconds note sentence when why alerts`)
 
 // missing returns what an earlier answer has and today's lacks or says differently. Today's may have more fields.
 func missing(was, is any, path string, skip []string) (out []string) {
@@ -86,6 +86,10 @@ func missing(was, is any, path string, skip []string) (out []string) {
 			out = append(out, missing(was[i], is[i], fmt.Sprintf("%s[%d]", path, i), skip)...)
 		}
 	default:
+		note, isText := was.(string)
+		if isText && strings.Contains(path, ".retry_notes[") { // releases up to 0.11.0 say shard for task
+			was = strings.ReplaceAll(note, "shard", "task")
+		}
 		// A machine that is off shows as ready for its first seconds.
 		off := func(state any) bool { return state == "ready" || state == "silent" }
 		if !reflect.DeepEqual(was, is) && !(strings.HasSuffix(path, ".state") && off(was) && off(is)) {
