@@ -10,7 +10,8 @@ import (
 // node that worded one differently would diverge from the other members and from its own log. Do not change them, and add none. Store a new
 // reason as a code with values, and write its sentence in node/api/view or node/leader/why.
 //
-// The sentences of events and refusals are not stored, so they stay beside their code and may change. Node.Reason and the messages of
+// The sentences of events and refusals are not stored, so they stay beside their code. Those of refusals may change. Those of events may
+// not, because old and new members must make the same events from one entry. Node.Reason and the messages of
 // attempts arrive in commands; those that code reads are the fixed texts of package task.
 
 // Values of Job.CancelReason.
