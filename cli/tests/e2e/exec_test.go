@@ -55,7 +55,8 @@ func TestProcExecLooksInsideATask(t *testing.T) {
 	l.Must(a, "node", "drain", "a", "--deadline", "1h")
 	l.Want(a, 0, "stuck on a", "exec", "solve", "--", "cat", "solver.log")
 
-	l.Want(a, 125, "the task has ended", "exec", "solve", "--", "sh", "-c", "kill $(cat pid); exec tail -f solver.log")
+	// The log is opened before the kill, because the task's end deletes its folder.
+	l.Want(a, 125, "the task has ended", "exec", "solve", "--", "sh", "-c", "exec <solver.log; kill $(cat pid); exec tail -f")
 	l.Want(a, 125, "lanjobs logs "+id+"/main/0", "exec", "solve", "--", "true")
 }
 
