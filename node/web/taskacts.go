@@ -18,8 +18,8 @@ func (v *visit) askedTask() askedTask {
 	return askedTask{Job: v.askedJob(), Shard: new(v.askedShard())}
 }
 
-// taskToChange returns the task that a request names, for a page that changes it. It refuses viewers, and clusters with a member that lacks
-// a feature. The page's frame must be loaded.
+// taskToChange returns the task that a request names, for a page that changes it. It refuses viewers, clusters with a member that lacks
+// a feature, and a page that is out of date. The page's frame must be loaded.
 func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
 	t := v.askedTask()
 	if v.err != nil {
@@ -31,9 +31,15 @@ func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
 		v.err = task.NewProblem(task.ErrNotAllowed, "Only an operator or admin can "+verb+".", "")
 	case tooOld != nil:
 		v.err = tooOld
+	case v.query.Has("fence") && v.shownFence() != t.Shard.Fence:
+		v.err = task.NewProblem(task.ErrConflict, "A new attempt of this task has started since its page was shown. Nothing was changed.",
+			"Open the task's page again.")
 	}
 	return t
 }
+
+// shownFence returns the fence that the task had when its page was shown. It is 0 if the task had not started.
+func (v *visit) shownFence() task.Fence { return task.Fence(v.number("fence", v.query.Get("fence"))) }
 
 // Link returns the URL of the task's page.
 func (t askedTask) Link() string { return shardLink(t.Job.ID, t.Shard.Stage, t.Shard.Shard) }
@@ -46,15 +52,22 @@ func (t askedTask) Runs() bool {
 // IsStopping reports whether a person has cancelled the task, and it has not ended yet.
 func (t askedTask) IsStopping() bool { return t.Runs() && t.Shard.CancelledBy != "" }
 
-// StopLink returns the URL of the question before a stop, or "" if there is nothing to stop. It has the attempt's fence, so that a page
-// which is out of date cannot stop a later attempt.
+// actionLink returns the URL of an action. It has the attempt's fence, so that a page which is out of date cannot act on a later attempt.
+func (t askedTask) actionLink(action string) string {
+	return withQuery(t.Link()+"/"+action, url.Values{"fence": {strconv.FormatUint(uint64(t.Shard.Fence), 10)}})
+}
+
+// RerunLink returns the URL that runs a task again after its success.
+func (t askedTask) RerunLink() string { return t.actionLink("again") }
+
+// StopLink returns the URL of the question before a stop, or "" if there is nothing to stop.
 func (t askedTask) StopLink() string {
 	waitsInOpenStage := t.Shard.State == task.ShardPending.String() || t.Shard.State == "backoff"
 	canBeStopped := t.Runs() && !t.IsStopping() || waitsInOpenStage
 	if !canBeStopped {
 		return ""
 	}
-	return withQuery(t.Link()+"/stop", url.Values{"fence": {strconv.FormatUint(uint64(t.Shard.Fence), 10)}})
+	return t.actionLink("stop")
 }
 
 // Timeout returns the timeout of the task's stage in seconds, or 0 if it has none.

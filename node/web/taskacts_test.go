@@ -20,7 +20,7 @@ const taskOwner = "bob@pc (c49df5fc0629)"
 // tasksOfJob are the tasks of the job jtask.
 var tasksOfJob = []apitype.ShardView{
 	{State: "running", Item: "part 2 (frames 481-720),240", Fence: 41},
-	{State: "succeeded", Item: "done.mov"},
+	{State: "succeeded", Item: "done.mov", Fence: 37},
 	{State: "failed", CancelledBy: taskOwner},
 	{State: "running", CancelledBy: taskOwner},
 	{State: "cancelled"},
@@ -147,13 +147,25 @@ func TestStopAsksAndSendsTheFenceThatWasShown(t *testing.T) {
 	h := site(api)
 	_, page := visitPage(t, h, "/jobs/jtask/main/0")
 	mustContain(t, page, `href="`+link+`"`)
-	api.replace = func(_, reply string) string { return strings.Replace(reply, `"fence": 41`, `"fence": 42`, 1) }
 	_, page = visitPage(t, h, link)
 	mustContain(t, page, `action="`+link+`"`, "job of bob@pc<")
 	post(h, link, nil)
 	body := onlyChange[apitype.CancelShardsBody](t, api, "/v1/jobs/jtask/shards/cancel")
 	if body.Fence != 41 || body.Stage != "main" || !slices.Equal(body.Shards, []task.Range{{}}) {
 		t.Errorf("it sends %+v", body)
+	}
+}
+
+func TestAPageThatIsOutOfDateChangesNoLaterAttempt(t *testing.T) {
+	for _, test := range []struct{ number, link, was, is string }{
+		{"0", "/jobs/jtask/main/0/stop?fence=41", `"fence": 41`, `"fence": 42`},
+		{"5", "/jobs/jtask/main/5/stop?fence=0", `"state": "pending"`, `"state": "running", "fence": 42`},
+		{"1", "/jobs/jtask/main/1/again?fence=37", `"fence": 37`, `"fence": 42`},
+	} {
+		_, page := visitPage(t, site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/"+test.number)
+		mustContain(t, page, `"`+test.link+`"`)
+		later := rewriting(test.was, test.is)
+		mustRefuse(t, later, post(site(later), test.link, url.Values{"answer": {"repeat"}}), "A new attempt of this task")
 	}
 }
 
@@ -178,9 +190,9 @@ func TestACancelledTaskShowsItsFiles(t *testing.T) {
 }
 
 func TestASuccessRunsAgainOnlyAfterAQuestion(t *testing.T) {
-	const path = "/jobs/jtask/main/1/again"
+	const path = "/jobs/jtask/main/1/again?fence=37"
 	api := &fakeAPI{role: "operator"}
-	mustContain(t, post(site(api), path, nil).Body.String(), "discards the result of task 1 (done.mov)")
+	mustContain(t, post(site(api), path, nil).Body.String(), "discards the result of task 1 (done.mov)", `action="`+path+`"`)
 	post(site(api), path, url.Values{"answer": {"repeat"}})
 	body := onlyChange[apitype.RetryBody](t, api, "/v1/jobs/jtask/retry")
 	if !body.All || body.Stage != "main" || !slices.Equal(body.Shards, []task.Range{{First: 1, Last: 1}}) {
