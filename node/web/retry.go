@@ -1,7 +1,10 @@
 package web
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -32,6 +35,14 @@ type retryQuestion struct {
 	Jobs   []retryNotes
 	// IfKept has the notes of the same retries if they keep finished shards. It is empty if none can.
 	IfKept []retryNotes
+	// IsRepeated is true if the user has answered before, but the retries would now do something else.
+	IsRepeated bool
+}
+
+// Digest identifies what the question says. Its forms send it back with the answer.
+func (q retryQuestion) Digest() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", q.Jobs, q.IfKept))
+	return hex.EncodeToString(sum[:])
 }
 
 // retryNotes is what the retries of one job would do.
@@ -44,20 +55,24 @@ type retryNotes struct {
 // keepsFinished reports whether the user has chosen to keep finished shards.
 func (v *visit) keepsFinished() bool { return v.r.PostForm.Get("answer") == "keep" }
 
-// mayRetry reports whether a form may send its retries. If they would repeat finished work and the user has not agreed yet, it shows the
-// question instead. list returns the retries; it is not called once the user has answered.
-func (v *visit) mayRetry(list func() []retry) bool {
-	if v.r.PostForm.Has("answer") {
-		return true
-	}
-	retries := list()
+// hasAnswered reports whether the request comes from the question before a retry.
+func (v *visit) hasAnswered() bool { return v.r.PostForm.Has("answer") }
+
+// mayRetry reports whether a form may send its retries. If they would repeat finished work, and the user has not agreed to just that, it
+// shows the question instead. More work may have finished while an earlier question was open.
+func (v *visit) mayRetry(retries []retry) bool {
 	notes, canKeep := v.previewRetries(retries, false)
 	if len(notes) == 0 {
 		return v.err == nil
 	}
-	question := retryQuestion{Action: v.Here, Jobs: notes}
+	question := retryQuestion{Action: v.Here, Jobs: notes, IsRepeated: v.hasAnswered()}
 	if canKeep {
 		question.IfKept, _ = v.previewRetries(retries, true)
+	}
+	answered := v.r.PostForm.Get("question") // empty in the forms of releases before 0.12.0
+	hasChanged := answered != "" && answered != question.Digest()
+	if v.hasAnswered() && !hasChanged {
+		return v.err == nil
 	}
 	v.loadFrame("Jobs")
 	if v.err == nil {
@@ -74,7 +89,8 @@ func (v *visit) previewRetries(retries []retry, keep bool) (all []retryNotes, ca
 	for _, r := range retries {
 		r.body.KeepFinished = keep
 		preview := v.get(apitype.PreviewRetry.At(r.job).With(r.body))
-		if errors.Is(v.err, task.ErrConflict) && !r.body.All { // with All, a retry that came through after all would discard a result unasked
+		mayDiscardUnasked := r.body.All && !v.hasAnswered() // if the retry came through after all
+		if errors.Is(v.err, task.ErrConflict) && !mayDiscardUnasked {
 			v.err = nil // if something stands in its way, the retry itself says so
 		}
 		notes := preview.Notes
@@ -113,6 +129,9 @@ func retryJob(v *visit) {
 func rerunTask(v *visit) {
 	v.loadFrame("Jobs")
 	t := v.taskToChange("run a task again", task.RerunByNumber)
+	if !t.Runs() { // the ledger leaves a running task alone, and knows a second click from a new request
+		v.refuseLaterAttempt(t)
+	}
 	if v.err != nil {
 		return
 	}
@@ -136,7 +155,7 @@ func retryFailed(v *visit) {
 }
 
 func (v *visit) sendRetries(retries []retry, confirmation string) {
-	if !v.mayRetry(func() []retry { return retries }) {
+	if !v.mayRetry(retries) {
 		return
 	}
 	retried := map[string]bool{}
@@ -158,7 +177,7 @@ func (v *visit) sendRetries(retries []retry, confirmation string) {
 // retryAll retries the failed shards of all jobs of a list.
 func retryAll(v *visit) {
 	filter := v.bulkFilter()
-	if !v.mayRetry(func() []retry { return v.retriesWithStages(filter) }) {
+	if !v.mayRetry(v.retriesWithStages(filter)) {
 		return
 	}
 	if v.keepsFinished() {

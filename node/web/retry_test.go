@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -45,8 +46,20 @@ func (a *repeatingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	return transport.HandlerConn{Handler: http.HandlerFunc(answer)}.RoundTrip(r)
 }
 
+var retryButtons = []string{"/jobs/j1/retry", "/dead/retry?of=j1/trim/2", "/jobs/retry?expect=2&state=failed"}
+
+// answerTo returns the form that a button of a question sends.
+func answerTo(t *testing.T, question, answer string) url.Values {
+	t.Helper()
+	field := regexp.MustCompile(`name="question" value="(\w+)"><button name="answer" value="` + answer + `"`).FindStringSubmatch(question)
+	if field == nil {
+		t.Fatalf("the question has no form for %s: %s", answer, question)
+	}
+	return url.Values{"question": {field[1]}, "answer": {answer}}
+}
+
 func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
-	for _, button := range []string{"/jobs/j1/retry", "/dead/retry?of=j1/trim/2", "/jobs/retry?expect=2&state=failed"} {
+	for _, button := range retryButtons {
 		for _, answer := range []string{"repeat", "keep"} {
 			api := &repeatingAPI{fakeAPI: &fakeAPI{role: "operator"}, keepable: 3}
 			page := post(site(api), button, nil).Body.String()
@@ -62,6 +75,22 @@ func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
 			if w.Code != http.StatusSeeOther || len(api.retries) != 1 || strings.Contains(api.retries[0], "keep_finished") != (answer == "keep") {
 				t.Errorf("%s with the answer %s: status %d after the retries %q", button, answer, w.Code, api.retries)
 			}
+		}
+	}
+}
+
+func TestEachRetryButtonAsksAgainIfItsQuestionHasChanged(t *testing.T) {
+	for _, button := range retryButtons {
+		api := &repeatingAPI{fakeAPI: &fakeAPI{role: "operator"}, keepable: 3}
+		first := post(site(api), button, nil).Body.String()
+		api.keepable = 0
+		second := post(site(api), button, answerTo(t, first, "keep")).Body.String()
+		if len(api.retries) > 0 {
+			t.Fatalf("%s has accepted the answer to another question: %q", button, api.retries)
+		}
+		post(site(api), button, answerTo(t, second, "repeat"))
+		if len(api.retries) != 1 {
+			t.Errorf("%s has sent these retries after the second answer: %q", button, api.retries)
 		}
 	}
 }

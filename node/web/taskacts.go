@@ -18,8 +18,8 @@ func (v *visit) askedTask() askedTask {
 	return askedTask{Job: v.askedJob(), Shard: new(v.askedShard())}
 }
 
-// taskToChange returns the task that a request names, for a page that changes it. It refuses viewers, clusters with a member that lacks
-// a feature, and a page that is out of date. The page's frame must be loaded.
+// taskToChange returns the task that a request names, for a page that changes it. It refuses viewers, and clusters with a member that lacks
+// a feature. The page's frame must be loaded.
 func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
 	t := v.askedTask()
 	if v.err != nil {
@@ -31,11 +31,18 @@ func (v *visit) taskToChange(verb string, needs task.Feature) askedTask {
 		v.err = task.NewProblem(task.ErrNotAllowed, "Only an operator or admin can "+verb+".", "")
 	case tooOld != nil:
 		v.err = tooOld
-	case v.query.Has("fence") && v.shownFence() != t.Shard.Fence:
-		v.err = task.NewProblem(task.ErrConflict, "A new attempt of this task has started since its page was shown. Nothing was changed.",
-			"Open the task's page again.")
 	}
 	return t
+}
+
+// refuseLaterAttempt refuses a request from a page that has shown an earlier attempt of a task.
+func (v *visit) refuseLaterAttempt(t askedTask) {
+	isOutOfDate := v.query.Has("fence") && v.shownFence() != t.Shard.Fence
+	if v.err != nil || !isOutOfDate {
+		return
+	}
+	v.Here = t.Link()
+	v.err = task.NewProblem(task.ErrConflict, "A new attempt of this task has started since its page was shown. Nothing was changed.", "")
 }
 
 // shownFence returns the fence that the task had when its page was shown. It is 0 if the task had not started.

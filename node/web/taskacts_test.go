@@ -167,6 +167,8 @@ func TestAPageThatIsOutOfDateChangesNoLaterAttempt(t *testing.T) {
 		later := rewriting(test.was, test.is)
 		mustRefuse(t, later, post(site(later), test.link, url.Values{"answer": {"repeat"}}), "A new attempt of this task")
 	}
+	_, page := visitPage(t, site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/0/stop?fence=40")
+	mustContain(t, page, `href="/jobs/jtask/main/0">Try again`)
 }
 
 func TestStopSaysThatATaskHasSucceededMeanwhile(t *testing.T) {
@@ -192,8 +194,9 @@ func TestACancelledTaskShowsItsFiles(t *testing.T) {
 func TestASuccessRunsAgainOnlyAfterAQuestion(t *testing.T) {
 	const path = "/jobs/jtask/main/1/again?fence=37"
 	api := &fakeAPI{role: "operator"}
-	mustContain(t, post(site(api), path, nil).Body.String(), "discards the result of task 1 (done.mov)", `action="`+path+`"`)
-	post(site(api), path, url.Values{"answer": {"repeat"}})
+	question := post(site(api), path, nil).Body.String()
+	mustContain(t, question, "discards the result of task 1 (done.mov)", `action="`+path+`"`)
+	post(site(api), path, answerTo(t, question, "repeat"))
 	body := onlyChange[apitype.RetryBody](t, api, "/v1/jobs/jtask/retry")
 	if !body.All || body.Stage != "main" || !slices.Equal(body.Shards, []task.Range{{First: 1, Last: 1}}) {
 		t.Errorf("it sends %+v", body)
@@ -207,6 +210,33 @@ func TestASuccessRunsAgainOnlyAfterAQuestion(t *testing.T) {
 		return nil
 	}
 	mustRefuse(t, api, post(site(api), path, nil), "still using")
+}
+
+func TestRunAgainAsksAnewIfItWouldDiscardMore(t *testing.T) {
+	const path = "/jobs/jtask/main/1/again?fence=37"
+	first := post(site(&fakeAPI{role: "operator"}), path, nil).Body.String()
+	later := rewriting(`"discarded"`, `"notes": ["Stage join discards its results."], "discarded"`)
+	second := post(site(later), path, answerTo(t, first, "repeat")).Body.String()
+	mustContain(t, second, "since you were asked", "Stage join discards its results.")
+	if changes := later.changes(); len(changes) > 0 {
+		t.Fatalf("the answer to the first question has sent %+v", changes)
+	}
+	post(site(later), path, answerTo(t, second, "repeat"))
+	onlyChange[apitype.RetryBody](t, later, "/v1/jobs/jtask/retry")
+}
+
+func TestASecondClickOnRunAgainReachesTheLedger(t *testing.T) {
+	const path = "/jobs/jtask/main/1/again?fence=37"
+	question := post(site(&fakeAPI{role: "operator"}), path, nil).Body.String()
+	started := rewriting(`"fence": 37`, `"fence": 42`, `"state": "succeeded"`, `"state": "running"`)
+	started.Refuse = func(r *http.Request) error {
+		if strings.HasSuffix(r.URL.Path, "/preview") {
+			return task.NewProblem(task.ErrConflict, "nothing to retry", "")
+		}
+		return nil
+	}
+	post(site(started), path, answerTo(t, question, "repeat"))
+	onlyChange[apitype.RetryBody](t, started, "/v1/jobs/jtask/retry")
 }
 
 func TestMoreTimeChangesOnlyTheTimeout(t *testing.T) {
