@@ -42,7 +42,8 @@ func (v *visit) refuseLaterAttempt(t askedTask) {
 		return
 	}
 	v.Here = t.Link()
-	v.err = task.NewProblem(task.ErrConflict, "A new attempt of this task has started since its page was shown. Nothing was changed.", "")
+	v.err = task.NewProblem(task.ErrConflict, "A new attempt of this task has started since its page was shown, and is left alone.",
+		"If you have clicked twice, the first click has worked.")
 }
 
 // shownFence returns the fence that the task had when its page was shown. It is 0 if the task had not started.
