@@ -161,7 +161,7 @@ var (
 	links = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
 	forms = regexp.MustCompile(`<form method="post" action="([^"]*)"`)
 	// asksOrReports matches the forms of a task that answer with a page.
-	asksOrReports = regexp.MustCompile(`^/jobs/.*/(time|again)$`)
+	asksOrReports = regexp.MustCompile(`^/jobs/.*/(time|again)($|\?)`)
 	parts         = regexp.MustCompile(`<[a-z]+ [^>]*data-topics="[^>]*>`)
 )
 
