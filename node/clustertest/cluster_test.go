@@ -326,8 +326,22 @@ func (c *cluster) admitAll() {
 		c.admit(m)
 	}
 	c.untilVoters()
+	c.until(time.Minute, "voters that know of each other", c.votersAgree)
 	// The first machine is a voter even before it has registered, so wait for its registration too.
 	c.until(time.Minute, "a registered founder", func() bool { n, _ := c.ledger(c.machines[0].id); return n.Online })
+}
+
+// votersAgree reports whether each voter has the leader's list of voters. The leader counts a new voter before it has told the others, and
+// until then the cluster does not survive its loss.
+func (c *cluster) votersAgree() bool {
+	l := c.leader()
+	if l == nil {
+		return false
+	}
+	voters := l.core.Raft.Voters()
+	return !slices.ContainsFunc(c.machines, func(m *machine) bool {
+		return slices.Contains(voters, m.id) && !slices.Equal(m.core.Raft.Voters(), voters)
+	})
 }
 
 func (c *cluster) untilFounded() {
