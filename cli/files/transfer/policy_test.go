@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
@@ -84,19 +85,26 @@ type job struct {
 	keepFor         *time.Duration
 	source          string // its job file
 	item, sent      string // the names of its inputs, or ""
+	namesSent       bool   // it names that input without a wildcard
 	mode            uint32
+	date            time.Time
+	stepNames       string // if set, the job is a build step with this pattern as its result
+	name            string // of the file, if it is not out
 	meanwhile       func()
 }
 
 func (h *home) run(j job) error {
-	st := task.StageSpec{Name: "main", Results: []string{"out"}}
+	st := task.StageSpec{Name: "main", Results: []string{cmp.Or(j.stepNames, "out")}}
 	if j.item != "" {
 		st.Items, st.ItemFiles = []string{j.item}, []task.File{{Name: j.item, Size: int64(len(h.read(j.item)))}}
 	}
 	if j.sent != "" {
 		st.Files = []task.File{resultOf(j.sent, h.read(j.sent)).File}
 	}
-	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, History: h.history()}
+	if j.namesSent {
+		st.NamedFiles = []string{j.sent}
+	}
+	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, HasTargets: j.stepNames != "", History: h.history()}
 	spec := &task.Spec{Dir: h.into, Source: j.source, Stages: []task.StageSpec{st}}
 	r.Sources = WatchSources(h.call, spec, h.into)
 	r.Expiry = NewExpiry(h.call, spec, j.keepFor)
@@ -104,7 +112,8 @@ func (h *home) run(j job) error {
 	if j.meanwhile != nil {
 		j.meanwhile()
 	}
-	v := resultOf("out", j.writes)
+	v := resultOf(cmp.Or(j.name, "out"), j.writes)
+	v.Modified = task.DateOf(j.date)
 	v.Report, v.Mode, h.content = j.isReport, j.mode, j.writes
 	return r.copyAll(h.t.Context(), []apitype.ResultView{v}, map[string]bool{})
 }
@@ -157,6 +166,22 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 			h.put("out", "mine")
 			return h.run(job{writes: "1", force: true, sent: "out"})
 		}},
+		"target of three builds with changed sources": {want: "3", play: func(h *home) error {
+			first := h.run(job{writes: "1", stepNames: "out", sent: "in"})
+			h.put("in", "b")
+			return errors.Join(first, h.run(job{writes: "2", stepNames: "./out", sent: "in"}), h.run(job{writes: "3", stepNames: "out", sent: "in"}))
+		}},
+		"target over the user's file": {want: "1", kept: []string{"mine"}, play: func(h *home) error {
+			h.put("out", "mine")
+			return h.run(job{writes: "1", stepNames: "out"})
+		}},
+		"target that a step names with a wildcard": {want: "1", refused: true, play: func(h *home) error {
+			return errors.Join(h.run(job{writes: "1", stepNames: "o*"}), h.run(job{writes: "2", stepNames: "o*"}))
+		}},
+		"target that is the step's source": {want: "mine", refused: true, play: func(h *home) error {
+			h.put("out", "mine")
+			return h.run(job{writes: "1", stepNames: "out", sent: "out", namesSent: true})
+		}},
 		"keep-replaced 0": {want: "1", play: func(h *home) error {
 			h.put("out", "mine")
 			return h.run(job{writes: "1", force: true, keepFor: new(time.Duration(0))})
@@ -196,5 +221,27 @@ func TestResultInPlaceKeepsTheModeUnlessItsTaskHasChangedIt(t *testing.T) {
 		if err != nil || statErr != nil || info.Mode().Perm() != want {
 			t.Errorf("the task has left mode %o: %v, %v", left, info, errors.Join(err, statErr))
 		}
+	}
+}
+
+func TestStepReplacesTheFilesInAFolderThatItNames(t *testing.T) {
+	h := newHome(t)
+	err := errors.Join(h.run(job{writes: "1", stepNames: "html", name: "html/index"}), h.run(job{writes: "2", stepNames: "html", name: "html/index"}))
+	if got := h.read("html/index"); got != "2" || err != nil {
+		t.Errorf("got %q and the error %v, want the second result", got, err)
+	}
+}
+
+func TestTargetWithTheSameContentGetsItsNewDate(t *testing.T) {
+	h := newHome(t)
+	first := time.Unix(1_700_000_000, 0)
+	want := first.Add(time.Second)
+	err := errors.Join(h.run(job{writes: "1", stepNames: "out", date: first}), h.run(job{writes: "1", stepNames: "out", date: want}))
+	info, statErr := os.Stat(filepath.Join(h.into, "out"))
+	if err := errors.Join(err, statErr); err != nil {
+		t.Fatal(err)
+	}
+	if !info.ModTime().Equal(want) {
+		t.Errorf("got the date %v, want %v", info.ModTime(), want)
 	}
 }
