@@ -96,16 +96,12 @@ func jobList(v *visit) any {
 	return d
 }
 
-// listJobs gets a folded list of jobs. The list of one name, and that of an older leader, has each job.
+// listJobs gets a folded list of jobs. The list of one name has each job.
 func (v *visit) listJobs(query url.Values) apitype.FoldList {
-	if v.err == nil && !query.Has("name") {
-		list := v.get(apitype.ListFolds.Where(query))
-		if !apitype.AddedFolds.Unknown(v.err) {
-			return list
-		}
-		v.err = nil
+	if query.Has("name") {
+		return apitype.FoldList{JobList: v.get(apitype.ListJobs.Where(query))}
 	}
-	return apitype.FoldList{JobList: v.get(apitype.ListJobs.Where(query))}
+	return v.get(apitype.ListFolds.Where(query))
 }
 
 // linkFolds gives each fold the link to the same list with that fold opened or closed. A fold with more runs than the page has leads to the

@@ -68,7 +68,7 @@ func TestProcNewKeyWaitsForTheLastUpgrade(t *testing.T) {
 	t.Parallel()
 	old := harness.Release(t, harness.Mixing(t)[0])
 	l := clusterOf(t, old)
-	const job = "name: later\nschedule: {every: 300d}\ncheckpoint_files: [state]\ncheckpoint_every: 1m\nrun: echo later\n"
+	const job = "name: later\nschedule: {every: 300d}\non_stop: fail\nrun: echo later\n"
 	refusedFor := func(behind ...*harness.Member) {
 		t.Helper()
 		for _, n := range l.Nodes {
