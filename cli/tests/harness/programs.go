@@ -46,10 +46,19 @@ type Build struct{ Source, Exe string }
 
 var builds sync.Map
 
-// buildRelease builds commit $1 in the folder $2, with today's Go. It replaces two modules of the releases that were made with Go 1.26:
+// buildRelease builds commit $1 in the folder $2, with today's Go. The releases up to 0.9.0 ask for raft 1.8.0, which cannot be downloaded
+// everywhere. They get the versions of raft, raft-boltdb and go-metrics that today's go.mod names.
+//
+// It also replaces two modules of the releases that were made with Go 1.26:
 //   - shoutrrr v0.17.0 cannot be downloaded everywhere. v0.13.2 lacks types.HTTPClientSetter, so its services use their own HTTP client.
 //   - Their version of go-json-experiment does not compile with Go 1.27.
-const buildRelease = `mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"
+const buildRelease = `raft=$(go list -m -f '{{.Path}}@{{.Version}}' github.com/hashicorp/raft)
+boltdb=$(go list -m -f '{{.Path}}@{{.Version}}' github.com/hashicorp/raft-boltdb/v2)
+metrics=$(go list -m -f '{{.Path}}={{.Replace.Path}}@{{.Replace.Version}}' github.com/hashicorp/go-metrics)
+mkdir "$2"; git archive -o "$2.tar" "$1"; cd "$2"; tar xf "$2.tar"
+if grep -q 'hashicorp/raft v1.8.0' go.mod; then
+	go mod edit -dropexclude github.com/hashicorp/raft-boltdb/v2@v2.3.1 -require "$raft" -require "$boltdb" -replace "$metrics"
+fi
 if grep -q 'shoutrrr v0.17.0' go.mod; then
 	go mod edit -require github.com/nicholas-fedor/shoutrrr@v0.13.2 -require github.com/go-json-experiment/json@v1.27.2
 	sed -i 's/types.HTTPClientSetter/interface{ SetHTTPClient(any) }/' node/notify/*.go
