@@ -39,6 +39,7 @@ func TestCapture(t *testing.T) {
 		f.unfinished()
 		f.carried()
 		f.autosaved()
+		f.steered()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }
