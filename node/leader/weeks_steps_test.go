@@ -107,8 +107,7 @@ func (p *seenPass) describe(s seenStage, waiting []seenStage) *passStage {
 	isBeside := func(other seenStage) bool { return other.sharesLimit(s) && other.job.Priority == s.job.Priority }
 	isOfColleague := func(other seenStage) bool { return isBeside(other) && other.person() != s.person() }
 	if s.inLock() {
-		oldest := waiting[slices.IndexFunc(waiting, isBeside)].job
-		own.goesByAge = s.undoes() || oldest.State == task.JobRunning && oldest.Spec.Stages[0].Name == "stop"
+		own.goesByAge = true
 	} else if slices.ContainsFunc(waiting, isOfColleague) {
 		own.turnQueue = s.job.Queue()
 	}

@@ -95,7 +95,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a cleanup goes first", "node/leader/plan", "placer.cleanupMayPass", "return false"},
 	{"a cleanup goes first", "node/leader/plan", "placer.isAheadInLock", "return false"},
 	{"people take turns", "node/leader/plan", "placer.turnOf", "return 0"},
-	{"people take turns", "node/leader/plan", "placer.rulesIn", "return false, false"},
+	{"people take turns", "node/leader/plan", "placer.isShared", "return false"},
 	{"an absent machine sits out", "fsm", "Job.droppedBefore", "return nil"},
 	{"large jobs do not starve", "node/leader/plan", "member.delays", "return nil"},
 	{"an expired token stays expired", "node/leader", "uptimeDue", "return 0, false"},

@@ -42,11 +42,10 @@ func (p *placer) cursorAt(j *fsm.Job, stage int) *cursor {
 	c.isLarge = isLarge(spec, c.asks)
 	c.active = new(j.Active())
 	c.left = j.Grantable(stage)
-	c.goesByAge = true
+	c.goesByAge = c.rank == cleanupRank || c.queue.IsLock()
 	if c.rank != cleanupRank {
 		c.person = j.Person()
-		c.sharesQueue, c.goesByAge = p.rulesIn(c.queue, j.Priority)
-		c.goesByAge = c.goesByAge || c.queue.IsLock() && j.Undoes(stage) // it was held back for an older job
+		c.sharesQueue = p.isShared(c.queue, j.Priority)
 	}
 	return c
 }

@@ -12,7 +12,7 @@
 //  1. rank: a cleanup with undoes (rank.go), and then the priority.
 //  2. running: fewer tasks of the job. A large stage that runs nothing counts as 0. Above 0, only age follows.
 //  3. turn: between people, the one whose last start of such work is longest ago (turns.go). It never reorders one person's stages.
-//  4. size: a large stage, and among those the one that has run or opened longest ago.
+//  4. size: a large stage, and among those the one that has run or opened longest ago. It does not count in a lock.
 //  5. rest: a job that has had its person's last turn lets their next one go first.
 //  6. age: the older job, and then its earlier stage.
 //

@@ -66,9 +66,10 @@ type seat struct {
 	hasLeft    bool
 	holdsAhead *int // how many holds there were when the stage was last next; nil if it never was
 
-	sharesQueue, goesByAge bool // see rulesIn
-	turn                   turn
-	turnAsOf               int // placer.starts + 1 when turn was read
+	sharesQueue bool // see isShared
+	goesByAge   bool // neither size nor rest counts: the stage is a cleanup, or its job is in a lock
+	turn        turn
+	turnAsOf    int // placer.starts + 1 when turn was read
 }
 
 func (l *line) feedOf(asksForMore bool) *feed {
@@ -197,7 +198,7 @@ func (o *order) fill(l *line, asksForMore bool) {
 
 func (o *order) weightOf(c *cursor) int {
 	hasLateSince := !c.place.isSmall && c.job.State != task.JobPending
-	mayBePassedByLarge := c.place.isSmall && (c.goesByAge || slices.ContainsFunc(o.members, func(m *member) bool { return m.runsBig }))
+	mayBePassedByLarge := c.place.isSmall && !c.goesByAge && slices.ContainsFunc(o.members, func(m *member) bool { return m.runsBig })
 	switch {
 	case c.place.running > 0 || c.place.rests:
 		return 0

@@ -117,6 +117,16 @@ func TestAJobInALockKeepsItsPlaceAmongThoseOfItsPerson(t *testing.T) {
 	}
 }
 
+func TestALargeJobPassesNobodyInItsLock(t *testing.T) {
+	for _, lock := range []fsm.SetQueue{{Max: new(1)}, {PerMachine: new(1)}} {
+		o := newOffice(t, 4)
+		o.hand("a", 1, o.queued(lock, pipeline(50, "hold")))
+		o.hand("a", 1, o.queued(lock, pipeline(50, "dump")))
+		o.hand("a", 1, o.queued(lock, needing(task.Resources{MemoryMB: gib}, pipeline(50, "pack"))))
+		o.wantStarts("hold dump pack")
+	}
+}
+
 func TestNoLargeStageRunsInsideABackupOfItsLock(t *testing.T) {
 	for large := range 3 {
 		o := newOffice(t, 2)
