@@ -90,7 +90,8 @@ type Ref struct {
 	Job     string
 	Stage   string // "" = all stages
 	Shards  []Range
-	Attempt int // 0 means the latest attempt
+	Attempt int    // 0 means the latest attempt
+	Item    string // the item by which the user has named the only shard, if any; ParseRef never sets it
 }
 
 // Range is an inclusive range of shard numbers.

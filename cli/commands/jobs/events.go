@@ -75,7 +75,7 @@ func runEvents(ctx context.Context, c *command.Call) error {
 // whoHad prints the lease history of the selected shards, one line per lease.
 func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	shards = screen.Optional("%s/", c.Flags.String("job")) + shards
-	if ref, err := task.ParseRef(shards); err != nil || ref.Stage == "" {
+	if _, hasPath := parseItemOperand(shards); !hasPath {
 		return c.Usage("--who-had %q names no task. Write JOB/STAGE/N, as in transcode/segments/9", shards)
 	}
 	job, ref, err := findJob(ctx, c, shards)

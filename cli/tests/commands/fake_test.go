@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -295,6 +296,9 @@ func (f *fakeAPI) listShards(j *fakeJob, r *http.Request) apitype.List[apitype.S
 	ranges, _ := task.ParseRanges(q.Get("shards"))
 	var all []apitype.ShardView
 	for _, s := range j.shards {
+		if item := q.Get("item"); item != "" && s.Item != item && path.Base(s.Item) != item {
+			continue
+		}
 		if st := q.Get("stage"); (st == "" || st == s.Stage) && (len(ranges) == 0 || slices.ContainsFunc(ranges, func(r task.Range) bool { return r.First <= s.Shard && s.Shard <= r.Last })) {
 			all = append(all, s)
 		}
