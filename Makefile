@@ -115,7 +115,7 @@ mutants: ## break laws on purpose: a test must notice
 	$(GO) test -vet=off -tags mutants ./cli/tests/mutants -run TestMutantsAreCaught -count=1 -timeout 3h -v
 
 ##@ Tests with real processes
-.PHONY: e2e chaos chaos-mutants interruptions real-programs arm vm vm-all blender
+.PHONY: e2e chaos chaos-mutants interruptions combinations real-programs arm vm vm-all blender
 
 e2e: ## real processes and, as root, network namespaces
 	LANJOBS_TESTS=long $(GO) test -tags e2e ./cli ./cli/tests/... -timeout 2h -parallel 6 -skip 'AtDefaultTempo$$'
@@ -135,6 +135,12 @@ interruptions: BESIDE = 8
 interruptions: ## a job undisturbed and interrupted, byte by byte, as root (SEEDS=12 FIRST=0, and BESIDE=8 at a time; some jobs: ONLY=unaware; another lanjobs: PROGRAM=FILE)
 	LANJOBS_INTERRUPTIONS=1 LANJOBS_ONLY=$(ONLY) LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) LANJOBS_PROGRAM="$(abspath $(PROGRAM))" \
 		$(GO) test -C cli/tests/interruptions -vet=off -tags e2e -run '^TestInterruptions$$' -parallel $(BESIDE) -timeout 0
+
+combinations: SEEDS =
+combinations: BESIDE = 8
+combinations: ## each kind of job against each action of a user (a sample: SEEDS=60 FIRST=0; some cells: CELLS=sync:fail+rerun; BESIDE=8 at a time; another lanjobs: PROGRAM=FILE)
+	LANJOBS_COMBINATIONS=1 LANJOBS_CELLS='$(CELLS)' LANJOBS_SEEDS=$(SEEDS) LANJOBS_FIRST_SEED=$(FIRST) LANJOBS_PROGRAM="$(abspath $(PROGRAM))" \
+		$(GO) test -C cli/tests/combinations -vet=off -tags e2e -run '^TestCombinations$$' -parallel $(BESIDE) -timeout 0
 
 real-programs: ## GROMACS and POV-Ray through a drain, a pulled cable and a power cut, as root (needs gromacs and povray)
 	LANJOBS_INTERRUPTIONS=1 $(GO) test -C cli/tests/interruptions -vet=off -tags e2e -run '^TestRealPrograms$$' -timeout 0

@@ -2,8 +2,8 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos interruptions programs ffmpeg)
-before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender nas chaos-mutants interruptions-all real-programs other-tools)
+every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos interruptions combinations programs ffmpeg)
+before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender nas chaos-mutants interruptions-all combinations-all real-programs other-tools)
 with_internet=(vulnerabilities)
 
 # These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
@@ -148,6 +148,10 @@ step-interruptions() { # ten seeds of a job undisturbed and interrupted, four of
 	make interruptions SEEDS=4 FIRST="$(first_seed)" ONLY=unaware
 }
 
+step-combinations() { # 60 seeds of a kind of job with up to three actions of its user
+	make combinations SEEDS=60 FIRST="$(first_seed)"
+}
+
 step-vet-cross() { # vet for macOS and Windows
 	nice make vet-cross
 }
@@ -241,6 +245,10 @@ step-other-tools() { # the guide's examples with the real Snakemake, Dask and Op
 
 step-interruptions-all() { # 200 seeds of a job undisturbed and interrupted
 	make interruptions SEEDS=200 FIRST="$(first_seed)"
+}
+
+step-combinations-all() { # each kind of job with each action, and 600 seeds of up to three actions
+	make combinations FIRST="$(first_seed)"
 }
 
 step-vm-names() { # the names of the steps of vm

@@ -10,6 +10,7 @@
 //	e2e            on loopback and in network namespaces (make e2e)
 //	chaos          under seeded faults (make chaos); chaos/chaostest chooses and judges them, and chaos/work is the program of the jobs
 //	interruptions  a job undisturbed and interrupted, byte by byte (make interruptions)
+//	combinations   each kind of job against each action of a user (make combinations)
 //	vm             on a Debian under qemu (make vm)
 //	bench          the benchmarks and the screenshots
 //

@@ -1,0 +1,171 @@
+//go:build e2e && linux
+
+package combinations
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+)
+
+// maxHints is how many hints a user follows.
+const maxHints = 2
+
+// judge checks the laws 1 and 2. It waits for a command, and then follows the hints until the results are delivered.
+func (p *play) judge(c *command) {
+	p.T.Helper()
+	var steps []string
+	for {
+		p.finish(c)
+		steps = append(steps, fmt.Sprintf("lanjobs %s (exit code %d)", c.line, c.exitCode()))
+		flaws := p.flaws(c)
+		if c.exitCode() == 0 && len(flaws) > 0 {
+			p.T.Fatalf("law 1: lanjobs %s has exited with 0, but:\n%s", c.line, strings.Join(flaws, "\n"))
+		}
+		delivers := p.kind.deliversTable(c.line) || p.kind.deliversFiles(c.line)
+		isRightToFail := len(p.damaged) > 0 && len(flaws) == 0
+		if delivers && (c.exitCode() == 0 || isRightToFail) {
+			return
+		}
+		if len(steps) > maxHints {
+			p.T.Fatalf("law 2: these commands do not lead to a delivery:\n%s", strings.Join(slices.Concat(steps, flaws), "\n"))
+		}
+		if strings.HasPrefix(c.line, "retry ") {
+			p.awaitEnd() // the hint has no --wait
+		}
+		c = p.start(p.hint(c))
+	}
+}
+
+// hints match the printed commands that lead to results, the most direct first. The other printed commands explain a failure.
+var hints = []*regexp.Regexp{
+	regexp.MustCompile(`(?m)lanjobs (get \S+(?: --force| --wait)*)$`),
+	regexp.MustCompile(`lanjobs (logs \S+ (?:-k|-o json))`),
+	regexp.MustCompile(`lanjobs (show \S+ -o csv)`),
+	regexp.MustCompile(`(?m)lanjobs (retry j\S+)(?:$| ·)`),
+	regexp.MustCompile(`lanjobs (logs \S+ -f)`),
+}
+
+// hint returns the line that the user types after a command has not delivered: the one that it has printed, or else the usual one.
+func (p *play) hint(c *command) string {
+	usual := cmp.Or(p.kind.again, p.kind.line)
+	if c.exitCode() == 0 || strings.Contains(c.stderr(), "the same command again") {
+		return usual
+	}
+	for _, pattern := range hints {
+		if match := pattern.FindStringSubmatch(c.stderr()); match != nil {
+			return match[1]
+		}
+	}
+	return usual
+}
+
+// flaws compares what a command delivers with the latest successes.
+func (p *play) flaws(c *command) (flaws []string) {
+	if p.kind.deliversFiles(c.line) {
+		flaws = append(flaws, p.compare("the folder", p.inFolder())...)
+	}
+	if p.kind.deliversTable(c.line) {
+		flaws = append(flaws, p.compare("the output", c.inTable())...)
+	}
+	return flaws
+}
+
+func (p *play) compare(place string, values []string) (flaws []string) {
+	for _, item := range p.items {
+		got := valuesOf(item, values)
+		successes := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
+		var want []string
+		if len(successes) > 0 {
+			want = successes[len(successes)-1].result
+		}
+		switch {
+		case want == nil && !p.damaged[item]:
+			flaws = append(flaws, item+" has never succeeded")
+		case len(want) > 1 && p.isAnnouncedSecondPass(item, got, successes):
+		case len(want) > 1:
+			flaws = append(flaws, fmt.Sprintf("%s was processed twice, without a request, a warning or a copy: %s has %v", item, place, got))
+		case !slices.Equal(got, want):
+			flaws = append(flaws, fmt.Sprintf("%s has %v, want %v", place, got, want))
+		}
+	}
+	return flaws
+}
+
+// isAnnouncedSecondPass reports whether a file is as docs/guides/sync.md promises after a second pass in place, the only deviation from
+// law 1. The user has asked for the pass and was warned. The file has the new result, and its earlier content is kept; or --sync has left it.
+func (p *play) isAnnouncedSecondPass(item string, got []string, successes []attempt) bool {
+	warns := func(c *command) bool { return strings.Contains(c.stderr(), "second pass in place") }
+	if !p.repeated[item] || !slices.ContainsFunc(p.commands, warns) {
+		return false
+	}
+	latest := successes[len(successes)-1].result
+	input := latest[:len(latest)-1]
+	if slices.Equal(got, latest) {
+		return p.hasCopy(input)
+	}
+	return p.kind.isSync() && slices.Equal(got, input)
+}
+
+// hasCopy reports whether a file in .lanjobs-replaced has exactly these values.
+func (p *play) hasCopy(values []string) (found bool) {
+	p.home.Check(filepath.WalkDir(p.path("."), func(path string, _ fs.DirEntry, err error) error {
+		if strings.Contains(path, ".lanjobs-replaced") && slices.Equal(valuePattern.FindAllString(readText(path), -1), values) {
+			found = true
+		}
+		return err
+	}))
+	return found
+}
+
+// inFolder returns the values in the user's files.
+func (p *play) inFolder() (values []string) {
+	if p.kind.files == "" {
+		return nil
+	}
+	paths, err := filepath.Glob(p.path(p.kind.files))
+	p.home.Check(err)
+	for _, path := range paths {
+		values = append(values, valuePattern.FindAllString(readText(path), -1)...)
+	}
+	return values
+}
+
+// inTable returns the values that a command has printed. A JSON record has its value in two fields, which count as one.
+func (c *command) inTable() (values []string) {
+	for line := range strings.Lines(c.stdout()) {
+		values = append(values, slices.Compact(valuePattern.FindAllString(line, -1))...)
+	}
+	return values
+}
+
+// judgeRepeats checks law 3.
+func (p *play) judgeRepeats() {
+	for _, item := range p.items {
+		attempts := p.attemptsAt(item)
+		if len(attempts) > 1 && !p.touched[item] && !p.wasStarved(attempts[0]) {
+			p.T.Errorf("law 3: nobody has touched %s, but it has run %d times, want once", item, len(attempts))
+		}
+	}
+}
+
+var lostLease = []task.End{task.EndLeaseExpired, task.EndLeaseLost, task.EndNotConfirmed}
+
+// wasStarved reports whether an attempt has lost a short lease, as it may on an overloaded machine.
+func (p *play) wasStarved(a attempt) bool {
+	if !p.has("lost-machine") {
+		return false
+	}
+	return slices.ContainsFunc(p.shards(a.job), func(s apitype.ShardView) bool {
+		return slices.ContainsFunc(s.History, func(v apitype.AttemptView) bool {
+			return uint64(v.Fence) == a.fence && slices.Contains(lostLease, task.End(v.State))
+		})
+	})
+}
