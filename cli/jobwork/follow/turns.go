@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -45,6 +46,26 @@ func (t *turns) add(line itemLine) (due []itemLine) {
 		delete(t.held, t.next)
 		t.next++
 	}
+}
+
+// addBatch adds a copy of a line for each item of its task, and returns the lines whose turn has come. Only the copy that is printed first
+// keeps the output.
+func (t *turns) addBatch(line itemLine, items []string) (due []itemLine) {
+	inPrintedOrder := slices.SortedStableFunc(slices.Values(items), func(a, b string) int { return cmp.Compare(t.placeOf(a), t.placeOf(b)) })
+	for _, item := range inPrintedOrder {
+		line.Item = item
+		due = append(due, t.add(line)...)
+		line.tracks = [2]spooled{}
+	}
+	return due
+}
+
+// placeOf returns -1 for an item whose line does not wait.
+func (t *turns) placeOf(item string) int {
+	if place, hasPlace := t.places[item]; hasPlace {
+		return place
+	}
+	return -1
 }
 
 // rest returns the lines that still wait, in their order. Call it when no more will come.

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -20,5 +21,17 @@ func TestLinesWaitForTheirTurn(t *testing.T) {
 	got = append(got, itemsOf(turns.rest()))
 	if want := []string{"", "unlisted", "west north", "west", "", "", "south up"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestFirstPrintedLineOfABatchHasItsOutput(t *testing.T) {
+	turns := newTurns([]string{"d", "a", "c", "b"})
+	batch := itemLine{tracks: [2]spooled{make(spooled, 1)}}
+	var got []string
+	for _, line := range slices.Concat(turns.addBatch(batch, []string{"a", "b"}), turns.addBatch(batch, []string{"c", "d"})) {
+		got = append(got, fmt.Sprint(line.Item, len(line.tracks[0])))
+	}
+	if want := []string{"d1", "a1", "c0", "b0"}; !slices.Equal(got, want) {
+		t.Errorf("the items and their pieces of output are %q, want %q", got, want)
 	}
 }
