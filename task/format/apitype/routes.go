@@ -16,6 +16,7 @@ var (
 	SubmitForm     = variant[*Raw, SubmitReply](SubmitJob)          // the body is a multipart form
 	ListJobs       = route[None, JobList]("GET /v1/jobs")
 	ListFolds      = route[None, FoldList]("GET /v1/folds")
+	ListChanges    = route[None, List[JobChange]]("GET /v1/changes")
 	CancelJobs     = route[None, ActReply]("POST /v1/jobs/cancel")
 	RetryJobs      = route[None, ActReply]("POST /v1/jobs/retry")
 	PauseJobs      = route[None, ActReply]("POST /v1/jobs/pause")
