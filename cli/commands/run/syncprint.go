@@ -66,6 +66,9 @@ func (p *rowPrinter) write(b []byte) (int, error) {
 // AtEnd implements syncer.Printer. A table has the names of results, which may arrive after the output.
 func (p *rowPrinter) AtEnd() bool { return p.table != nil }
 
+// IsFailure implements syncer.Printer.
+func (p *rowPrinter) IsFailure(facts []byte) bool { return follow.IsFailure(facts) }
+
 // Flush implements syncer.Printer.
 func (p *rowPrinter) Flush() error { return p.out.Flush() }
 

@@ -28,6 +28,7 @@ type facts struct {
 	state                state
 	sameSource, sameWork bool // as in the record
 	hasJob               bool
+	isReopened           bool // a retry in that job has succeeded
 	isRow                bool
 	passed               bool // this work in place has led to the source's content
 	complete             bool // all results exist
@@ -59,6 +60,8 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	unrecorded := x.state == stateNew || x.state == stateFailed && same // lanjobs retry may have fetched the results
 	adoptable := x.complete && !slices.ContainsFunc(x.results, func(r found) bool { return r.origin != foreign || !r.fresh })
 	switch {
+	case same && x.hasJob && x.isReopened:
+		return Continue, "a retry of its task has succeeded"
 	case same && x.hasJob:
 		return Continue, "an earlier run has started it"
 	case x.redo, x.isAlwaysDue:

@@ -68,6 +68,7 @@ func (pl *planner) gatherFacts(ctx context.Context, s *Step, recorded *entry, so
 	x := facts{
 		state:       recorded.state,
 		hasJob:      recorded.job != "",
+		isReopened:  pl.record.reopened[recorded.path],
 		isRow:       s.Row != nil,
 		lacksAnswer: pl.store.lacksAnswer(pl.line, recorded),
 		isAlwaysDue: pl.line.IsAlwaysDue,

@@ -29,7 +29,7 @@ const (
 	stateFailed state = "failed" // its task has failed
 	stateShared state = "shared" // no source, but a file that all tasks get; the entry saves reading it
 	stateFolder state = "folder" // no source, but a folder of sources; note has its inode, and work that of its parent
-	stateWork   state = "work"   // no source: the path is a Line.Work, and note its Line.Unnamed; or see earlier.go
+	stateWork   state = "work"   // no source: the path is a Line.Work, and note its Line.Unnamed; or see earlier.go and attempts.go
 
 	// Only a record of rows has the following states (inputs.go). None of them is that of a source.
 	stateInput   state = "input"   // a file that all rows get, by its name in the job
@@ -44,7 +44,7 @@ func (s state) isOfInputs() bool {
 	return s == stateInput || s == statePrinted || s == stateRetired || s == stateTable || s == stateWritten
 }
 
-// dropped is the note of a line that removes an entry of inputs.go or earlier.go.
+// dropped is the note of a line that removes an entry of inputs.go, earlier.go or attempts.go.
 const dropped = "dropped"
 
 // content is a file with what it held at some time. Its sum is empty if it was not read.
@@ -63,6 +63,7 @@ type entry struct {
 	state   state
 	work    string          // see Line.Work
 	job     task.JobID      // the job whose results are awaited
+	last    attempt         // counts only while no job is awaited
 	note    string          // the digest of the obstacle that was last reported, a verdict, or that of a watch
 	passed  []string        // after work in place: each work that has led to the new content
 	results []content       // adopted, or made from the content that has the entry's checksum
@@ -138,7 +139,7 @@ func (e *entry) parsePassedField(text string) {
 func (e *entry) appendLine(out []byte) []byte {
 	const usualLength = 256
 	line := make([]byte, 0, usualLength)
-	for _, field := range []string{string(e.state), e.work, string(e.job), e.note, e.passedField()} {
+	for _, field := range []string{string(e.state), e.work, e.jobField(), e.note, e.passedField()} {
 		line = append(append(line, field...), '\t')
 	}
 	line = strconv.AppendInt(line, int64(len(e.results)), 10)
@@ -188,7 +189,8 @@ func parseLine(line []byte) *entry {
 		valid = valid && err == nil
 		return content{path, Stamp{number(f[2]), number(f[3]), number(f[4])}, task.Sum(f[1])}
 	}
-	e := &entry{content: parse(fields[headFields:]), state: state(fields[0]), work: fields[1], job: task.JobID(fields[2]), note: fields[3]}
+	e := &entry{content: parse(fields[headFields:]), state: state(fields[0]), work: fields[1], note: fields[3]}
+	e.parseJobField(fields[2])
 	e.parsePassedField(fields[4])
 	for f := range slices.Chunk(fields[headFields+contentFields:], contentFields) {
 		if int64(len(e.results)) < number(fields[5]) {

@@ -3,6 +3,7 @@ package syncer
 import (
 	"context"
 	"path/filepath"
+	"strings"
 
 	"lanjobs/task"
 )
@@ -41,6 +42,10 @@ type Line struct {
 	// MadeOutside, if set, describes the file at the path of an item's result if a job has made it, or returns nil. It need not recognise
 	// the content except.
 	MadeOutside func(ctx context.Context, item Item, path string, except task.Sum) *Outside
+	// Ledger, if set, tells which tasks were retried.
+	Ledger Ledger
+	// ReceiptAt, if set, returns the receipt of the file that lanjobs has last delivered to a path.
+	ReceiptAt func(path string) Receipt
 	// IsShared, if set, reports whether all tasks get the file at a path.
 	IsShared func(path string) bool
 	// WritesMore means that even a task that fails may change the folder: the line has reports, or names a folder.
@@ -78,3 +83,9 @@ func (i Item) HasExtra(extra string) bool {
 }
 
 const extraMark = "+"
+
+// withoutExtra returns the Line.Work in the work of an entry.
+func withoutExtra(work string) string {
+	work, _, _ = strings.Cut(work, extraMark)
+	return work
+}

@@ -82,14 +82,15 @@ func (pl *planner) decideAll(ctx context.Context) error {
 	return nil
 }
 
-// findPending returns the items that need a step. It first updates the record for edits that were undone and for files that have moved,
-// because those items may be up to date after all.
+// findPending returns the items that need a step. It first updates the record for results that other commands have delivered, for edits that
+// were undone and for files that have moved, because those items may be up to date after all.
 func (pl *planner) findPending(ctx context.Context) []Item {
 	pending := pl.sorter.withoutCurrent(ctx, pl.line.Items)
 	needsCloserLook := len(pending) > 0 || len(pl.sorter.suspects) > 0
 	if pl.cfg.HasRows && needsCloserLook {
 		pl.scanner.indexRows(pl.line)
 	}
+	pl.acceptDeliveries(ctx, pending)
 	pending, pl.plan.abandoned = pl.restoreEarlier(ctx, pending)
 	return pl.mover.followMoves(ctx, pending)
 }

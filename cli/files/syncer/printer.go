@@ -15,6 +15,8 @@ type Printer interface {
 	Flush() error
 	// AtEnd reports whether Print is to wait until all rows have ended. Only then does it get their results, and the failures of deliveries.
 	AtEnd() bool
+	// IsFailure reports whether Answer.Facts describe a task that has failed.
+	IsFailure(facts []byte) bool
 }
 
 // Outcome is how a row stands.

@@ -27,10 +27,12 @@ type record struct {
 	lines   int  // in the file
 	damaged int  // lines that could not be read
 	intact  bool // the file exists, and lines can be appended to it
+
+	reopened map[string]bool // the sources that await a later success since this run has compared them with the ledger; not stored
 }
 
 func readRecord(path string) (*record, error) {
-	r := &record{path: path, version: filesVersion, entries: map[string]*entry{}}
+	r := &record{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
@@ -70,7 +72,7 @@ func (r *record) get(path string) entry {
 	return entry{content: content{path: path}, state: stateNew}
 }
 
-// about returns the entry of inputs.go or earlier.go for a path, or nil.
+// about returns the entry of inputs.go, earlier.go or attempts.go for a path, or nil.
 func (r *record) about(path string, s state) *entry {
 	return r.entries[(&entry{content: content{path: path}, state: s}).key()]
 }

@@ -34,6 +34,14 @@ func TestRecordOfVersion2Opens(t *testing.T) {
 	})
 }
 
+// Users have such files, so testdata/record-attempts never changes.
+func TestRecordWithAttemptsOpens(t *testing.T) {
+	wantRecord(t, "testdata/record-attempts", []entry{
+		{content: content{path: "a"}, state: stateDone, work: "w", last: attempt{job: "j1", fence: 71, source: 36}},
+		{content: content{path: jobMark + "j1"}, state: stateWork, note: "w inputs version"},
+	})
+}
+
 func wantRecord(t *testing.T, path string, want []entry) {
 	r, err := readRecord(path)
 	if err != nil || !r.intact || len(r.entries) != len(want) {

@@ -30,8 +30,11 @@ type pass struct {
 	cfg       *Config
 	line      *Line
 	runner    Runner
-	planAgain func(context.Context, Line) (*Plan, error)
 	readAhead readAhead // for each job
+
+	planAgain    func(context.Context, Line) (*Plan, error)
+	planner      *planner // for single items
+	checkRetries func(context.Context, *Line) map[string]bool
 
 	store    *store
 	record   *record // that of store
@@ -62,24 +65,26 @@ type pass struct {
 
 func newPass(f *Folder, p *Plan, runner Runner) *pass {
 	return &pass{
-		cfg:         &f.Config,
-		line:        &p.line,
-		runner:      runner,
-		planAgain:   f.Plan,
-		readAhead:   f.readAhead,
-		store:       f.store,
-		record:      f.store.record,
-		paths:       f.paths,
-		scanner:     f.scanner,
-		owners:      f.owners,
-		inputs:      f.Inputs,
-		written:     f.Written,
-		replaced:    f.Replaced(),
-		reviewer:    newReviewer(f, p),
-		printer:     &printer{line: &p.line, store: f.store, paths: f.paths},
-		made:        map[string]bool{},
-		undelivered: map[string]bool{},
-		failed:      map[string]string{},
+		cfg:          &f.Config,
+		line:         &p.line,
+		runner:       runner,
+		planAgain:    f.planFromRecord,
+		planner:      newPlanner(f, p.line),
+		checkRetries: f.checkRetries,
+		readAhead:    f.readAhead,
+		store:        f.store,
+		record:       f.store.record,
+		paths:        f.paths,
+		scanner:      f.scanner,
+		owners:       f.owners,
+		inputs:       f.Inputs,
+		written:      f.Written,
+		replaced:     f.Replaced(),
+		reviewer:     newReviewer(f, p),
+		printer:      &printer{line: &p.line, store: f.store, paths: f.paths},
+		made:         map[string]bool{},
+		undelivered:  map[string]bool{},
+		failed:       map[string]string{},
 	}
 }
 
@@ -111,6 +116,9 @@ func (r *pass) run(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 		if err == nil {
 			err = r.startAll(ctx, some)
 		}
+	}
+	if err == nil {
+		err = r.followRetries(ctx, p, perJob)
 	}
 	if err == nil {
 		err = r.reviewMade(ctx, p)
@@ -157,11 +165,7 @@ func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
 
 // continueJobs ends the jobs of earlier runs, and then renews the plan.
 func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
-	wanted := map[task.JobID][]*Step{}
-	for _, s := range p.With(Continue) {
-		job := r.record.get(s.source.path).job
-		wanted[job] = append(wanted[job], s)
-	}
+	wanted := r.continuedByJob(p.Steps)
 	cancelled := map[task.JobID]bool{"": true}
 	outdated := task.Map(p.With(Start), func(s *Step) task.JobID { return r.record.get(s.source.path).job })
 	for _, job := range slices.Concat(outdated, p.abandoned) {
@@ -173,10 +177,8 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 	if len(wanted) == 0 {
 		return nil
 	}
-	for _, job := range slices.Sorted(maps.Keys(wanted)) {
-		if err := r.collect(ctx, job, wanted[job], p.line.watch); err != nil {
-			return err
-		}
+	if err := r.collectContinued(ctx, p.Steps); err != nil {
+		return err
 	}
 	if len(r.made) > 0 { // that job was this run, and a second one would repeat what the command does
 		r.isOfEarlierRun, p.line.IsAlwaysDue = p.line.IsAlwaysDue, false
@@ -186,6 +188,27 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 		*p = *next
 	}
 	return err
+}
+
+// continuedByJob groups the steps with the action Continue by their jobs.
+func (r *pass) continuedByJob(steps []*Step) map[task.JobID][]*Step {
+	byJob := map[task.JobID][]*Step{}
+	for _, s := range (&Plan{Steps: steps}).With(Continue) {
+		job := r.record.get(s.source.path).job
+		byJob[job] = append(byJob[job], s)
+	}
+	return byJob
+}
+
+// collectContinued takes the results of the steps with the action Continue from their jobs.
+func (r *pass) collectContinued(ctx context.Context, steps []*Step) error {
+	byJob := r.continuedByJob(steps)
+	for _, job := range slices.Sorted(maps.Keys(byJob)) {
+		if err := r.collect(ctx, job, byJob[job], r.line.watch); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // noteSteps records the decisions that need no job.
@@ -333,6 +356,7 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 		}
 		r.record.put(e)
 		delete(r.failed, e.path)
+		delete(r.record.reopened, e.path)
 	}
 	if err := r.store.save(); err != nil {
 		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
@@ -382,6 +406,7 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 	}
 	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
 	e.state = stateSent
+	e.last = attempt{}
 	e.answer = nil
 	e.note = outlasting(e.note)
 	e.passed, e.stopped = nil, ""
@@ -394,6 +419,7 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 
 func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w watch) error {
 	r.jobs++
+	r.noteJob(ctx, job, r.record.get(steps[0].source.path).work)
 	d := newDelivery(r, steps, w)
 	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
 		d.interrupt()

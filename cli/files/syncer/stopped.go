@@ -37,7 +37,7 @@ func (d *Delivery) Withhold(item, input string) {
 
 // withhold does not record a failure, so that a schedule runs the item again too.
 func (d *Delivery) withhold(item string, e entry, input string) {
-	e.job = ""
+	d.stopAwaiting(item, &e)
 	d.pass.record.put(e)
 	d.pass.failed[e.path] = "its task " + d.stopped[item].Doubt() + ", so the result may be incomplete, and has not replaced " + input +
 		". To make it again, repeat this command"

@@ -147,3 +147,8 @@ func showSome(steps []*Step) string {
 func showPaths(paths []string) string {
 	return wording.FirstFew(task.Map(sortedSet(paths), task.ShowFile), namedAtTerminal, ", ")
 }
+
+// showFirstFew is showPaths for names that are ready to be shown.
+func showFirstFew(names []string) string {
+	return wording.FirstFew(sortedSet(names), namedAtTerminal, ", ")
+}

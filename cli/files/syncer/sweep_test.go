@@ -25,6 +25,7 @@ type sweep struct {
 	rand      *rand.Rand
 	rows      []string
 	quiet     bool // the line prints no answers
+	isTable   bool // it prints them at its end
 	lacking   bool // each row lacks a file
 	searches  int  // for the results of a row
 	printed   []string
@@ -48,7 +49,7 @@ func newSweep(t *testing.T, seed int, results ...string) *sweep {
 	return s
 }
 
-const script = "script"
+const script, failedFacts = "script", "failed"
 
 func (s *sweep) workNow() string { return s.work + s.read(script) }
 
@@ -73,6 +74,7 @@ func (s *sweep) sync() (Summary, error) {
 		return task.Map(names, s.path), len(names) > 0 && !slices.ContainsFunc(names, isMissing)
 	}}
 	line.MayBeOutputs = s.mayBeOutputs
+	s.ledger.serve(&line)
 	for name := range s.mayBeOutputs {
 		line.Watched = append(line.Watched, File{name, s.path(name)})
 	}
@@ -97,7 +99,9 @@ func (s *sweep) sync() (Summary, error) {
 	return f.Run(s.t.Context(), plan, s, 3)
 }
 
-func (s *sweep) AtEnd() bool  { return false }
+func (s *sweep) IsFailure(facts []byte) bool { return string(facts) == failedFacts }
+
+func (s *sweep) AtEnd() bool  { return s.isTable }
 func (s *sweep) Flush() error { return nil }
 
 func (s *sweep) Print(o Outcome) error {
@@ -133,6 +137,9 @@ func (s *sweep) Collect(ctx context.Context, id task.JobID, d *Delivery) error {
 			s.runs++
 			j.output[shard] = fmt.Sprint(s.answerOf(j.work+s.read(script), row), "#", s.runs)
 		}
+		if !strings.Contains(j.output[shard], "bad") {
+			d.Attempted(d.RowAt(shard), s.ledger.succeed(id, Success{Shard: shard}))
+		}
 		for _, step := range s.stepsOf(ctx, d, shard, j.output[shard]) {
 			if err := s.between(); err != nil {
 				return err
@@ -149,6 +156,9 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 	text, number, _ := strings.Cut(output, "#")
 	answer := func() {
 		out := Printed{Stdout: strings.NewReader(text), Stderr: strings.NewReader("#" + number), IsAll: !fails && len(s.results) == 0}
+		if fails {
+			out.IsFailure, out.Facts = true, []byte(failedFacts)
+		}
 		s.must(d.Answered(ctx, shard, out))
 		d.Stopped(item, s.stop)
 	}

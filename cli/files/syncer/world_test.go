@@ -60,6 +60,7 @@ type world struct {
 	madeOutside func(ctx context.Context, item Item, path string, except task.Sum) *Outside
 	extra       Item  // has the Extra and the WasExtra of all items
 	plan        *Plan // of the latest run
+	ledger      *fakeLedger
 }
 
 type fakeJob struct {
@@ -72,6 +73,7 @@ func newWorld(t *testing.T, results ...string) *world {
 	w := &world{t: t, work: "w", results: results, jobs: map[task.JobID]*fakeJob{},
 		between: func() error { return nil }, asleep: func() {}, placed: func(_, _ string) {},
 		refuses: func(string) error { return nil }, afterChange: func() {}, maxBytes: math.MaxInt64, in: t.TempDir(), now: time.Now()}
+	w.ledger = &fakeLedger{world: w, jobs: map[task.JobID]*ledgerJob{}, receipts: map[string]Receipt{}}
 	w.cfg = Config{Dir: w.in, Memory: t.TempDir(), Clock: w, Say: func(format string, args ...any) { fmt.Fprintf(&w.said, format+"\n", args...) }}
 	w.cfg.Warn = func(format string, args ...any) {
 		w.cfg.Say(format, args...)
@@ -210,6 +212,7 @@ func (w *world) sync() (Summary, error) {
 		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
 	line.Redirected, line.MadeOutside = w.redirected, w.madeOutside
+	w.ledger.serve(&line)
 	paths, _ := filepath.Glob(w.path("*.src"))
 	line.Items = task.Map(paths, func(path string) Item {
 		item := Item{Name: filepath.Base(path), Path: path, Extra: w.extra.Extra, WasExtra: w.extra.WasExtra}
@@ -271,11 +274,13 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			step(func() { d.Failed(ctx, item, "exit 1") })
 			continue
 		}
+		made := j.work + "(" + j.read[item] + ")"
+		d.Attempted(item, w.ledger.succeed(id, Success{Path: w.path(item)}))
 		text := func(name string) string {
 			if w.leavesEmpty != nil && w.leavesEmpty(name) {
 				return ""
 			}
-			return j.work + "(" + j.read[item] + ")"
+			return made
 		}
 		result := func(name string) Result {
 			return Result{Path: w.resultPath(name), Size: int64(len(text(name))), Sum: filestore.SumOfText(text(name))}

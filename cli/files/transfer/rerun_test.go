@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"os"
@@ -77,29 +76,5 @@ func TestARerunReplacesNoResultThatWasEdited(t *testing.T) {
 	err := r.succeed("good")
 	if text, _ := os.ReadFile(r.path()); string(text) != "mended" || err == nil {
 		t.Errorf("the file has %q, and the error is %v", text, err)
-	}
-}
-
-// finishedGate is the record of --sync after all items have arrived.
-type finishedGate struct{ Gate }
-
-func (finishedGate) Choose(context.Context, []apitype.ResultView) ([]apitype.ResultView, error) {
-	return nil, nil
-}
-
-func (finishedGate) Copied(_, _ []apitype.ResultView) error { return nil }
-
-func TestSyncSaysThatItKeepsADiscardedResult(t *testing.T) {
-	r := newRerun(t)
-	r.mustSucceed("spoilt")
-	r.Gate = finishedGate{}
-	r.mustSucceed("spoilt")
-	if r.said.Len() > 0 {
-		t.Errorf("without a rerun: %s", &r.said)
-	}
-	r.mustSucceed("good")
-	r.mustSucceed("good")
-	if strings.Count(r.said.String(), "frame is from before a retry") != 1 {
-		t.Errorf("after a rerun: %s", &r.said)
 	}
 }

@@ -1,5 +1,5 @@
 // Package series describes a line with --sync to package syncer, which decides what runs: the files that jobfile.Survey lists, their results, and
-// the digest of the work. A Gate then tells that package whose results arrive.
+// the digest of the work. A Gate then tells that package whose results arrive, and a Ledger which tasks were retried.
 //
 // The rows of --csv and --lines, and a single command, are Rows: rows.go describes them, rowids.go names them, and rowwork.go and named.go
 // find their inputs. ownfiles.go lists the files that are sent for one item. work.go computes the digest of the work, without the results
