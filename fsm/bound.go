@@ -29,7 +29,7 @@ const (
 // bounding is the level that Entry.Bound needs.
 var bounding = task.Feature{Level: 6}
 
-// Size returns the ledger's size in bytes.
+// Size returns the ledger's size in bytes. It leaves out the previous results, which only fill the room that is left.
 func (s *State) Size() int64 {
 	js := &s.Jobs
 	return s.specs.size + s.Keys.weight + s.Removals.size() + js.weight + recordsSize(len(js.at), js.stages, js.shards, js.extras)
@@ -73,7 +73,7 @@ func newJobSize(spec *task.Spec) (size int64) {
 // BoundFor returns the Bound for an entry with these commands. It is 0 while the ledger stays far below the bound, so that versions without
 // bounds can apply the entry, and while a member has such a version.
 func (s *State) BoundFor(commands []Command) int64 {
-	size := s.Size()
+	size := s.Size() + s.Jobs.previousSize
 	for _, c := range commands {
 		switch c := c.(type) {
 		case *SubmitJob:

@@ -171,6 +171,12 @@ func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdi
 // Cancel returns the mark of a shard that a person has cancelled alone, or nil. The shard may still be stopping.
 func (sh *Shard) Cancel() *Cancel { return sh.extra().Cancel }
 
+// WasOnlyStopped reports whether the shard was cancelled, alone, with its job or by fail_fast, without an attempt that has failed.
+func (sh *Shard) WasOnlyStopped() bool {
+	isCancelled := sh.State == task.ShardCancelled || sh.State == task.ShardFailed && sh.WasCancelled()
+	return isCancelled && sh.Fails == 0
+}
+
 // WasCancelled reports whether a person has cancelled the shard alone, and nobody has retried it since.
 func (sh *Shard) WasCancelled() bool { return sh.Cancel() != nil }
 

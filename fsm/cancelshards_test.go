@@ -181,3 +181,20 @@ func TestARetryOfAStoppingTaskSaysSo(t *testing.T) {
 		t.Errorf("the retry answers %v", err)
 	}
 }
+
+func TestOnlyATaskWithoutAFailedAttemptWasOnlyStopped(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", stage("main", 4)))
+	l.ok(0, exit("j1", 0, 0, l.one("j1", 0, 0), task.DataError))
+	l.ok(0, exit("j1", 0, 1, l.one("j1", 0, 1), 1)) // it waits for its next attempt
+	alone, withJob := l.one("j1", 0, 2), l.one("j1", 0, 3)
+	l.ok(0, cancelShards("j1", 2, 2))
+	l.endAs(alone, task.Outcome{End: task.EndCancelled})
+	l.ok(0, &CancelJob{Job: "j1"})
+	l.endAs(withJob, task.Outcome{End: task.EndCancelled})
+	for k, want := range []bool{false, false, true, true} {
+		if got := l.s.Jobs.Get("j1").Shard(0, k).WasOnlyStopped(); got != want {
+			t.Errorf("task %d: got %t, want %t", k, got, want)
+		}
+	}
+}

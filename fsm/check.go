@@ -268,6 +268,7 @@ func (c *checker) index() error {
 	fresh.index()
 	same("bytes", s.weight(), fresh.weight())
 	same("size", s.Size(), fresh.Size())
+	same("size of previous results", s.Jobs.previousSize, fresh.Jobs.previousSize)
 	same("live jobs", s.Jobs.live, fresh.Jobs.live)
 	same("jobs without slots", slices.Equal(s.Jobs.slotless, fresh.Jobs.slotless), true)
 	same("execs", slices.Equal(s.Jobs.execs, fresh.Jobs.execs), true)

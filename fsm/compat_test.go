@@ -203,6 +203,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.obstacles()
 	later.scripts()
 	later.absent()
+	later.previous()
 	later.onlyVoter()
 	later.unwatched(apply)
 	later.bound(apply)

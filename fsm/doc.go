@@ -14,6 +14,7 @@
 //	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt
 //	cleanup.go, retry.go      what a cancel spares, and what a retry repeats
 //	retryplan.go, update.go   what a retry is going to do, and which updates it accepts
+//	previous.go               the results from before a retry, which stay while there is room
 //	longerlimits.go           the time limits of attempts that run during an update
 //	atleast.go                how a stage is judged again by a lower success.at_least
 //	retrykeep.go, kept.go     which finished shards a retry keeps, and how they find their items in a new list

@@ -19,6 +19,8 @@ type Jobs struct {
 	extras    int          // number of shards that have an Extra
 	weight    int64        // approximate memory use of all jobs, in bytes
 
+	previousSize int64 // bytes of the previous results of all jobs; see previous.go
+
 	slotless []int // sorted sequence numbers of the unfinished jobs with a stage that needs no slot
 	execs    []int // the same for the execs, which slotless does not have
 }
@@ -161,6 +163,7 @@ func (js *Jobs) remove(j *Job) {
 		delete(js.byKey, k)
 	}
 	js.weight -= j.weight
+	js.previousSize -= sizeOfPrevious(j.Previous)
 	js.shards -= j.shardCount()
 	js.stages -= len(j.Stages)
 	js.extras -= j.extras

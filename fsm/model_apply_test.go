@@ -111,7 +111,12 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 		if sh == nil || m.jobs[c.Ref.Job].spec.Stages[c.Ref.Stage].Broadcast {
 			return false, ""
 		}
-		sh.results = true
+		if sh.results == nil {
+			sh.results = map[string]task.Sum{}
+		}
+		for _, f := range c.Files {
+			sh.results[f.Name] = f.Sum
+		}
 		return true, ""
 	case *PutOutput:
 		if c.Output.Name == "" {
@@ -390,7 +395,7 @@ func (m *model) retry(c *RetryJob) bool {
 	remake := false // true if the retry selects exactly one successful shard with result files
 	if i := j.spec.Stage(c.Stage); i >= 0 && len(c.Shards) == 1 {
 		for k, sh := range j.stages[i].shards {
-			remake = remake || c.Shards[0] == task.Range{First: k, Last: k} && sh.state == "done" && sh.results
+			remake = remake || c.Shards[0] == task.Range{First: k, Last: k} && sh.state == "done" && len(sh.results) > 0
 		}
 	}
 	spec := j.spec
@@ -450,6 +455,14 @@ func (m *model) retry(c *RetryJob) bool {
 	if !any && !lengthens && (j.final || reflect.DeepEqual(spec, j.spec)) {
 		return false
 	}
+	isOutdated := c.Replaces == outdatedRevision
+	j.eachResetSuccess(some, whole, func(_, _ int, sh *mShard) { isOutdated = isOutdated || c.Seen != 0 && sh.succeeded > c.Seen })
+	if isOutdated {
+		return false
+	}
+	if j.orderly {
+		j.eachResetSuccess(some, whole, j.keepPrevious)
+	}
 	if c.Spec != nil {
 		j.noteLimits(spec)
 	}
@@ -495,7 +508,7 @@ func (m *model) retry(c *RetryJob) bool {
 				continue
 			}
 			if whole[i] || c.FromStart || sh.state == "done" {
-				sh.seq, sh.data, sh.outputs, sh.results = 0, "", nil, false
+				sh.seq, sh.data, sh.outputs, sh.results = 0, "", nil, nil
 				sh.earlier = mEarlier{}
 				sh.coming = 0
 			}

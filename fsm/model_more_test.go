@@ -197,7 +197,7 @@ func (m *model) skipDoneShards(r task.ShardRef) bool {
 	if m.jobs[r.Job].spec.Stages[r.Stage].ShardKey == "" || !known {
 		return false
 	}
-	sh.state, sh.due, sh.skipped, sh.data, sh.puts, sh.results = "done", 0, p.job, "", nil, false
+	sh.state, sh.due, sh.skipped, sh.data, sh.puts, sh.results = "done", 0, p.job, "", nil, nil
 	sh.earlier = mEarlier{}
 	return true
 }

@@ -92,6 +92,7 @@ type mJob struct {
 	kv                map[string]mValue
 	version           uint64
 	stages            []mStage
+	previous          map[string]task.Sum // by STAGE/SHARD/NAME
 }
 
 type mValue struct {
@@ -125,7 +126,8 @@ type mShard struct {
 	earlier                      mEarlier
 	limits                       mLimits
 	outputs                      map[string]string
-	results                      bool
+	results                      map[string]task.Sum
+	succeeded                    task.Instant
 	reported                     map[task.Fence]task.NodeID
 	puts                         map[task.RequestID]uint64
 	part                         *task.ShardRange
@@ -291,6 +293,7 @@ func (m *model) end(ref task.ShardRef, sh *mShard, o task.Outcome, begun bool) {
 	if o.End == task.EndExited && o.ExitCode == 0 {
 		sh.state, sh.data, sh.earlier = "done", "", mEarlier{}
 		sh.cancel, sh.coming = nil, 0
+		sh.succeeded = m.clock
 		m.prove(ref)
 		return
 	}
@@ -430,6 +433,9 @@ func (m *mJob) compare(j *Job) error {
 	}
 	if j.Turn != m.turn {
 		return fmt.Errorf("turn %d, model %d", j.Turn, m.turn)
+	}
+	if err := m.comparePrevious(j); err != nil {
+		return err
 	}
 	if len(j.KV) != len(m.kv) {
 		return fmt.Errorf("%d keys, model %d", len(j.KV), len(m.kv))

@@ -107,7 +107,7 @@ func TestRetryRecreatesLostResult(t *testing.T) {
 	l.leave(0, 1, file("b", "3"))
 	l.leave(1, 0, file("new-a", "4"))
 	l.leave(1, 1, file("new-b", "5"))
-	l.needs("45")
+	l.needs("245") // 2 is the previous result
 }
 
 func TestShardWaitsAfterAllMachinesLackDiskSpace(t *testing.T) {

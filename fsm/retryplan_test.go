@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 func (l *ledger) plan(c *RetryJob) *RetryPlan {
@@ -92,4 +93,31 @@ func TestNoShardRunsAgainWhileAnotherJobHasItsItems(t *testing.T) {
 	in.refuses(rerun, "twice at once")
 	in.finishJob("j2", "x2", task.JobSucceeded)
 	in.ok(0, rerun)
+}
+
+func TestARetryResetsNoSuccessThatItHasNotSeen(t *testing.T) {
+	l := finishedPages(t, Level)
+	asked := l.s.Clock
+	l.ok(task.Second, rerunOf(1, 1))
+	l.leave(0, 1, file("b", "3"))
+	answered := rerunOf(0, 1)
+	answered.Seen = asked
+	l.refuses(answered, "j1/main/1 has succeeded since")
+	answered.Shards = []task.Range{{First: 0, Last: 0}}
+	l.ok(0, answered)
+}
+
+func TestTheHintOfAnEmptyRetryRepeatsOnlyWhatWasNamed(t *testing.T) {
+	l := finishedPages(t, Level)
+	for want, c := range map[string]*RetryJob{
+		"lanjobs retry j1/main/0,1 --all": {Job: "j1", Stage: "main", Shards: []task.Range{{First: 0, Last: 0}, {First: 1, Last: 1}}},
+		"lanjobs retry j1/main/0-1 --all": {Job: "j1", Shards: []task.Range{{First: 0, Last: 1}}},
+		"lanjobs retry j1/main --all":     {Job: "j1", Stage: "main"},
+		"lanjobs retry j1 --all":          {Job: "j1"},
+	} {
+		results, _ := l.do(0, c)
+		if err := results[0].Err; err == nil || !strings.Contains(paste.Plain(err.Hint), want) {
+			t.Errorf("%+v is answered %+v, want the hint %q", c, err, want)
+		}
+	}
 }

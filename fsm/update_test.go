@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/json"
+	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -9,6 +10,9 @@ import (
 
 	"lanjobs/task"
 )
+
+// outdatedRevision is a revision that no job of a random history has. A job keeps its own, because its digest is the beginning of its spec.
+const outdatedRevision = "outdated"
 
 // correct returns a spec with some random changes, of which a job can take most.
 func (w *world) correct(old *Spec) []byte {
@@ -112,5 +116,29 @@ func TestUpdateWaitsForTheLastMachine(t *testing.T) {
 	st.Run = "corrected"
 	if r, _ := l.do(0, updateTo(st)); r[0].Err == nil || !strings.Contains(r[0].Err.Detail, "retry --update needs a newer lanjobs") {
 		t.Errorf("%v", r[0].Err)
+	}
+}
+
+func TestAnUpdateOfAnOutdatedRevisionIsRefused(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", stage("main", 1)))
+	update := func(script, revision string) *task.Problem {
+		st := stage("main", 1)
+		st.Run = script
+		c := updateTo(st)
+		c.Digest = []byte(script)
+		c.Replaces = revision
+		results, _ := l.do(0, c)
+		return results[0].Err
+	}
+	read := l.s.Jobs.Get("j1").Revision()
+	if err := update("first", read); err != nil {
+		t.Fatal(err)
+	}
+	if err := update("second", read); err == nil || !errors.Is(err, task.ErrStaleFence) {
+		t.Fatalf("a second update of the same revision is answered %v, want stale_token", err)
+	}
+	if err := update("second", l.s.Jobs.Get("j1").Revision()); err != nil {
+		t.Errorf("an update of the new revision is refused: %v", err)
 	}
 }

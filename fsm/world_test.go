@@ -359,6 +359,7 @@ func (w *world) retry() Command {
 	if j := w.s.Jobs.Get(c.Job); w.upgraded && j != nil && w.one(2) {
 		c.Spec = w.correct(j.Spec)
 		c.Digest = c.Spec[:20]
+		c.Replaces = pick(w, "", j.Revision(), j.Revision(), outdatedRevision)
 	}
 	return c
 }
