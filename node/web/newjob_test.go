@@ -21,7 +21,7 @@ const filmValues = `[{"name": "input", "type": "file", "value": "_params/holiday
 
 func TestNewJobOffersRecipesAndEarlierJobs(t *testing.T) {
 	_, page := visitPage(t, site(&fakeAPI{role: "operator", replace: func(path, reply string) string {
-		if path == "/v1/jobs" {
+		if path == "/v1/folds" {
 			return `{"items": [{"id": "jplain", "name": "sh"}, {"id": "jfilm", "name": "film", "params": ` + filmValues + `}, {"id": "jold", "name": "film", "params": ` + filmValues + `}]}`
 		}
 		return reply

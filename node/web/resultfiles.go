@@ -40,12 +40,12 @@ func (v *visit) beginDownload(name, contentType string) {
 // fileRef names a result for the API. Its parts may come from a URL.
 type fileRef struct {
 	job, stage, shard, name string
-	failed                  bool
+	aside                   apitype.Aside
 }
 
 // askedFile returns the file that a page's URL names.
 func (v *visit) askedFile() fileRef {
-	return fileRef{v.r.PathValue("job"), v.r.PathValue("stage"), v.r.PathValue("shard"), v.query.Get("name"), v.query.Get("failed") != ""}
+	return fileRef{v.r.PathValue("job"), v.r.PathValue("stage"), v.r.PathValue("shard"), v.query.Get("name"), apitype.AsideIn(v.query)}
 }
 
 // open requests a result from the API, which checks the user's role. byteRange is the value of a Range header, or "".
@@ -55,8 +55,8 @@ func (f fileRef) open(ctx context.Context, api *transport.APIClient, byteRange s
 		return nil, task.NewProblem(task.ErrNotFound, "There is no result "+task.ShowFile(f.name)+".", "")
 	}
 	download := apitype.DownloadResult.At(f.job, f.stage, f.shard, f.name)
-	if f.failed {
-		download = download.Set("failed", "1")
+	if f.aside != "" {
+		download = download.Set(string(f.aside), "1")
 	}
 	download.Range = byteRange
 	return api.Open(ctx, download.Request)
@@ -135,7 +135,7 @@ func zipName(r *result, taken map[string]bool) string {
 }
 
 func addToZip(v *visit, archive *zip.Writer, name string, r *result) error {
-	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Failed}.open(v.r.Context(), v.api, "")
+	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, "")
 	if err != nil {
 		return err
 	}

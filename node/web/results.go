@@ -23,10 +23,10 @@ const (
 // result is a file that a shard has left.
 type result struct {
 	apitype.ResultView
-	Job    task.JobID
-	Failed bool // it is a file of a failed task
-	From   shardName
-	order  string
+	Job   task.JobID
+	Aside apitype.Aside // set for a file of a failed task, or from before a retry
+	From  shardName
+	order string
 }
 
 // Base returns the file's name without its folders.
@@ -37,10 +37,7 @@ func (r *result) IsPicture() bool { return thumbnail.Likely(r.Name, r.Size) }
 
 // link returns a URL about this file. The name is in the query, because browsers and proxies change odd paths.
 func (r *result) link(what string) string {
-	query := url.Values{"name": {r.Name}}
-	if r.Failed {
-		query.Set("failed", "1")
-	}
+	query := r.Aside.Select(url.Values{"name": {r.Name}})
 	return shardLink(r.Job, r.Stage, r.Shard) + "/file" + what + "?" + query.Encode()
 }
 
@@ -57,7 +54,7 @@ func (r *result) Picture() string { return r.link("/picture") + fmt.Sprintf("&v=
 // The cluster keeps at most task.MaxFiles for a stage.
 func listResults(v *visit, job task.JobID, query url.Values) []*result {
 	all := task.Map(v.get(apitype.ListResults.At(job).Where(query)).Items, func(r apitype.ResultView) *result {
-		return &result{ResultView: r, Job: job, Failed: query.Has("failed"), order: naturalOrder(r.Name)}
+		return &result{ResultView: r, Job: job, Aside: apitype.AsideIn(query), order: naturalOrder(r.Name)}
 	})
 	slices.SortFunc(all, func(a, b *result) int {
 		return cmp.Or(strings.Compare(a.order, b.order), strings.Compare(a.Name, b.Name), strings.Compare(a.Stage, b.Stage), a.Shard-b.Shard)
@@ -109,12 +106,12 @@ func galleryOf(v *visit, all, shown []*result, query url.Values) *gallery {
 }
 
 // resultsQuery returns the parameters by which a URL selects results.
-func (v *visit) resultsQuery() url.Values { return v.params("stage", "shards", "failed") }
+func (v *visit) resultsQuery() url.Values { return v.params("stage", "shards", "failed", "previous") }
 
 type resultsData struct {
 	Job            apitype.JobView
 	Gallery        *gallery
-	Failed         bool
+	Aside          apitype.Aside
 	Page, Pages    int
 	Previous, Next string
 	Last           string
@@ -123,7 +120,7 @@ type resultsData struct {
 // jobResults loads one page of all results of a job.
 func jobResults(v *visit) any {
 	query := v.resultsQuery()
-	d := resultsData{Job: v.askedJob(), Failed: query.Has("failed")}
+	d := resultsData{Job: v.askedJob(), Aside: apitype.AsideIn(query)}
 	all := listResults(v, d.Job.ID, query)
 	page, err := strconv.Atoi(cmp.Or(v.query.Get("page"), "1"))
 	if err != nil || page < 1 {
@@ -156,9 +153,9 @@ type pictureData struct {
 // onePicture loads the page that shows a result as a large picture, with links to its neighbours.
 func onePicture(v *visit) any {
 	d := pictureData{Job: v.askedJob()}
-	query := v.params("failed")
+	query := v.params("failed", "previous")
 	query.Set("stage", v.r.PathValue("stage"))
-	if query.Has("failed") { // failed shards may leave different files of one name
+	if apitype.AsideIn(query) != "" { // several shards may have different files of one name there
 		query.Set("shards", v.r.PathValue("shard"))
 	}
 	shard := v.askedShard()

@@ -9,24 +9,34 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
+	"lanjobs/transport/apitest"
 )
 
 // repeatingAPI is a fakeAPI on which each retry would repeat finished shards.
 type repeatingAPI struct {
 	*fakeAPI
-	keepable int
-	retries  []string // the query and the body of each
+	keepable  int
+	succeeded task.Instant // when the newest success has ended
+	retries   []string     // the query and the body of each
 }
 
 func (a *repeatingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	var reply any
 	switch {
 	case strings.HasSuffix(r.URL.Path, "/retry/preview"):
-		body, _ := io.ReadAll(r.Body)
-		preview := apitype.RetryPreview{Notes: []string{"Stage align repeats 3 finished tasks."}, Keepable: a.keepable}
-		if strings.Contains(string(body), "keep_finished") {
+		body := apitest.BodyOf(apitype.PreviewRetry, r)
+		if body.Seen != 0 && body.Seen < a.succeeded {
+			a.Refuse = func(*http.Request) error {
+				return task.NewProblem(task.ErrStaleFence, "a task has succeeded since", "")
+			}
+			defer func() { a.Refuse = nil }()
+			return a.fakeAPI.RoundTrip(r)
+		}
+		preview := apitype.RetryPreview{Notes: []string{"Stage align repeats 3 finished tasks."}, Keepable: a.keepable, Seen: a.succeeded + 1}
+		if body.KeepFinished {
 			preview.Notes[0] = "Stage align keeps 3 finished tasks."
 		}
 		reply = preview
@@ -51,11 +61,11 @@ var retryButtons = []string{"/jobs/j1/retry", "/dead/retry?of=j1/trim/2", "/jobs
 // answerTo returns the form that a button of a question sends.
 func answerTo(t *testing.T, question, answer string) url.Values {
 	t.Helper()
-	field := regexp.MustCompile(`name="question" value="(\w+)"><button name="answer" value="` + answer + `"`).FindStringSubmatch(question)
+	field := regexp.MustCompile(`name="seen" value="(\w+)"><button name="answer" value="` + answer + `"`).FindStringSubmatch(question)
 	if field == nil {
 		t.Fatalf("the question has no form for %s: %s", answer, question)
 	}
-	return url.Values{"question": {field[1]}, "answer": {answer}}
+	return url.Values{"seen": {field[1]}, "answer": {answer}}
 }
 
 func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
@@ -71,7 +81,7 @@ func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
 			if len(api.retries) > 0 {
 				t.Fatalf("%s has retried before the answer: %q", button, api.retries)
 			}
-			w := post(site(api), button, url.Values{"answer": {answer}})
+			w := post(site(api), button, answerTo(t, page, answer))
 			if w.Code != http.StatusSeeOther || len(api.retries) != 1 || strings.Contains(api.retries[0], "keep_finished") != (answer == "keep") {
 				t.Errorf("%s with the answer %s: status %d after the retries %q", button, answer, w.Code, api.retries)
 			}
@@ -79,18 +89,19 @@ func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
 	}
 }
 
-func TestEachRetryButtonAsksAgainIfItsQuestionHasChanged(t *testing.T) {
+func TestEachRetryButtonAsksAgainAfterANewerSuccess(t *testing.T) {
 	for _, button := range retryButtons {
 		api := &repeatingAPI{fakeAPI: &fakeAPI{role: "operator"}, keepable: 3}
 		first := post(site(api), button, nil).Body.String()
-		api.keepable = 0
+		api.succeeded = 76
 		second := post(site(api), button, answerTo(t, first, "keep")).Body.String()
+		mustContain(t, second, "since you were asked")
 		if len(api.retries) > 0 {
 			t.Fatalf("%s has accepted the answer to another question: %q", button, api.retries)
 		}
 		post(site(api), button, answerTo(t, second, "repeat"))
-		if len(api.retries) != 1 {
-			t.Errorf("%s has sent these retries after the second answer: %q", button, api.retries)
+		if len(api.retries) != 1 || !regexp.MustCompile(`seen(=|":)77`).MatchString(api.retries[0]) {
+			t.Errorf("%s has sent these retries after the second answer: %q; want one that has seen 77", button, api.retries)
 		}
 	}
 }

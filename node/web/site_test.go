@@ -79,7 +79,7 @@ func (a *fakeAPI) serveWrites() {
 }
 
 func (a *fakeAPI) serveCluster() {
-	a.ReplyJSON(apitype.GetStatus, strings.Replace(golden("status"), `"level": 1`+"\n", `"level": `+strconv.Itoa(task.CancellingTasks.Level)+"\n", 1))
+	a.ReplyJSON(apitype.GetStatus, strings.Replace(golden("status"), `"level": 1`+"\n", `"level": `+strconv.Itoa(task.PreviousResults.Level)+"\n", 1))
 	a.ReplyJSON(apitype.ListDead, golden("dead"))
 	a.ReplyJSON(apitype.ListSchedules, golden("schedules"))
 	a.ReplyJSON(apitype.GetSchedule, golden("schedule"))
@@ -92,6 +92,7 @@ func (a *fakeAPI) serveCluster() {
 	a.ReplyJSON(apitype.ListChannels, golden("channels"))
 	a.ReplyJSON(apitype.ListRules, golden("rules"))
 	a.ReplyJSON(apitype.ListJobs, golden("jobs"))
+	a.ReplyJSON(apitype.ListFolds, golden("jobs"))
 	a.ReplyJSON(apitype.GetJob, golden("job"))
 	a.ReplyJSON(apitype.ListShards, golden("shards"))
 	a.Reply(apitype.ListItems, goldenItems)

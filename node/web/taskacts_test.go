@@ -46,6 +46,7 @@ func (a *fakeAPI) serveTasks() {
 	}
 	a.ReplyJSON(apitype.ListResults.At("jtask"), `{}`)
 	a.ReplyJSON(apitype.ListResults.At("jtask").Set("failed", "1"), `{"items":[{"name":"model.pt","size":7,"stage":"main","shard":2}]}`)
+	a.ReplyJSON(apitype.ListResults.At("jtask").Set("previous", "1"), `{"items":[{"name":"earlier.txt","size":7,"stage":"main","shard":1}]}`)
 	a.Handle(apitype.GetJobSpec.At("jtask"), func(*http.Request) (task.Spec, error) {
 		return task.Spec{Name: "encode", Stages: []task.StageSpec{{Name: "main", Timeout: task.Hour}}}, a.refuseViewers()
 	})
@@ -54,7 +55,7 @@ func (a *fakeAPI) serveTasks() {
 		body := apitest.BodyOf(apitype.PreviewRetry, r)
 		switch {
 		case body.All:
-			return apitype.RetryPreview{Discarded: &apitype.TaskGroup{Stage: "main", Shards: "1", Items: []string{"done.mov"}}}
+			return apitype.RetryPreview{Discarded: &apitype.TaskGroup{Stage: "main", Shards: "1", Items: []string{"done.mov"}}, KeepsPrevious: true, Seen: 5}
 		case body.Spec != nil:
 			return apitype.RetryPreview{OnlyUpdates: true, Effects: []string{"The deadline comes first."}}
 		}
@@ -136,7 +137,7 @@ func TestViewersAndOldClustersCannotChangeATask(t *testing.T) {
 		form := url.Values{"timeout": {"2h"}, "answer": {"repeat"}}
 		viewer := &fakeAPI{role: "viewer"}
 		mustRefuse(t, viewer, post(site(viewer), path, form), "Only an operator")
-		old := rewriting(`"level": 13`, `"level": 12`)
+		old := rewriting(`"level": 14`, `"level": 12`)
 		mustRefuse(t, old, post(site(old), path, form), "needs a newer lanjobs")
 	}
 }
@@ -156,16 +157,15 @@ func TestStopAsksAndSendsTheFenceThatWasShown(t *testing.T) {
 	}
 }
 
-func TestAPageThatIsOutOfDateChangesNoLaterAttempt(t *testing.T) {
+func TestAPageThatIsOutOfDateStopsNoLaterAttempt(t *testing.T) {
 	for _, test := range []struct{ number, link, was, is string }{
 		{"0", "/jobs/jtask/main/0/stop?fence=41", `"fence": 41`, `"fence": 42`},
 		{"5", "/jobs/jtask/main/5/stop?fence=0", `"state": "pending"`, `"state": "running", "fence": 42`},
-		{"1", "/jobs/jtask/main/1/again?fence=37", `"fence": 37`, `"fence": 42`},
 	} {
 		_, page := visitPage(t, site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/"+test.number)
 		mustContain(t, page, `"`+test.link+`"`)
 		later := rewriting(test.was, test.is)
-		mustRefuse(t, later, post(site(later), test.link, url.Values{"answer": {"repeat"}}), "A new attempt of this task")
+		mustRefuse(t, later, post(site(later), test.link, nil), "A new attempt of this task")
 	}
 	_, page := visitPage(t, site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/0/stop?fence=40")
 	mustContain(t, page, `href="/jobs/jtask/main/0">Try again`)
@@ -192,10 +192,10 @@ func TestACancelledTaskShowsItsFiles(t *testing.T) {
 }
 
 func TestASuccessRunsAgainOnlyAfterAQuestion(t *testing.T) {
-	const path = "/jobs/jtask/main/1/again?fence=37"
+	const path = "/jobs/jtask/main/1/again"
 	api := &fakeAPI{role: "operator"}
 	question := post(site(api), path, nil).Body.String()
-	mustContain(t, question, "discards the result of task 1 (done.mov)", `action="`+path+`"`)
+	mustContain(t, question, "repeats task 1 (done.mov)", "stay on the task", `action="`+path+`"`)
 	post(site(api), path, answerTo(t, question, "repeat"))
 	body := onlyChange[apitype.RetryBody](t, api, "/v1/jobs/jtask/retry")
 	if !body.All || body.Stage != "main" || !slices.Equal(body.Shards, []task.Range{{First: 1, Last: 1}}) {
@@ -212,21 +212,13 @@ func TestASuccessRunsAgainOnlyAfterAQuestion(t *testing.T) {
 	mustRefuse(t, api, post(site(api), path, nil), "still using")
 }
 
-func TestRunAgainAsksAnewIfItWouldDiscardMore(t *testing.T) {
-	const path = "/jobs/jtask/main/1/again?fence=37"
-	first := post(site(&fakeAPI{role: "operator"}), path, nil).Body.String()
-	later := rewriting(`"discarded"`, `"notes": ["Stage join discards its results."], "discarded"`)
-	second := post(site(later), path, answerTo(t, first, "repeat")).Body.String()
-	mustContain(t, second, "since you were asked", "Stage join discards its results.")
-	if changes := later.changes(); len(changes) > 0 {
-		t.Fatalf("the answer to the first question has sent %+v", changes)
-	}
-	post(site(later), path, answerTo(t, second, "repeat"))
-	onlyChange[apitype.RetryBody](t, later, "/v1/jobs/jtask/retry")
+func TestRunAgainSaysIfTheEarlierResultIsNotKept(t *testing.T) {
+	api := rewriting(`"keeps_previous": true`, `"keeps_previous": false`)
+	mustContain(t, post(site(api), "/jobs/jtask/main/1/again", nil).Body.String(), "keeps none of its earlier result files")
 }
 
 func TestASecondClickOnRunAgainReachesTheLedger(t *testing.T) {
-	const path = "/jobs/jtask/main/1/again?fence=37"
+	const path = "/jobs/jtask/main/1/again"
 	question := post(site(&fakeAPI{role: "operator"}), path, nil).Body.String()
 	started := rewriting(`"fence": 37`, `"fence": 42`, `"state": "succeeded"`, `"state": "running"`)
 	started.Refuse = func(r *http.Request) error {
@@ -288,4 +280,12 @@ func TestPriorityIsSentOnlyAsANumber(t *testing.T) {
 			t.Errorf("%q is sent as %s", typed, got)
 		}
 	}
+}
+
+func TestATaskShowsItsResultsFromBeforeARetry(t *testing.T) {
+	h := site(&fakeAPI{role: "viewer"})
+	_, page := visitPage(t, h, "/jobs/jtask/main/1")
+	mustContain(t, page, "Results from before a retry", "/jobs/jtask/main/1/file/download?name=earlier.txt&amp;previous=1")
+	_, page = visitPage(t, h, "/jobs/jtask/results?previous=1")
+	mustContain(t, page, "earlier.txt", "lanjobs get jtask --previous")
 }
