@@ -336,7 +336,7 @@ func resultsText(ctx context.Context, c *command.Call, j *apitype.JobView) strin
 	if !j.HasResults {
 		return ""
 	}
-	list, err := listResults(ctx, c, j, task.Ref{}, false)
+	list, err := listResults(ctx, c, j, task.Ref{}, "")
 	if err != nil || len(list.Items) == 0 {
 		return ""
 	}

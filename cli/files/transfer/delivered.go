@@ -72,7 +72,7 @@ func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string
 func (r *Results) confirm(ctx context.Context) {
 	r.History.save()
 	for folder, all := range r.unconfirmed.take() {
-		if r.syncNames(folder, all) != nil || r.Failed {
+		if r.syncNames(folder, all) != nil || r.Aside != "" {
 			continue
 		}
 		news := slices.DeleteFunc(all, func(v apitype.ResultView) bool { return v.DeliveredTo != "" })

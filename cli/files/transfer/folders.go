@@ -33,7 +33,7 @@ func foldersAbove(pattern, name string) (folders []string) {
 // noteWholeFolders adds a receipt for each folder among the results of which all files have been copied.
 func (r *Results) noteWholeFolders(results []apitype.ResultView) {
 	spec := r.Sources.Spec()
-	if spec == nil || r.History == nil || r.Failed {
+	if spec == nil || r.History == nil || r.Aside != "" {
 		return
 	}
 	delivered, lacksFile := map[string][]string{}, map[string]bool{} // by folder

@@ -76,7 +76,7 @@ func (r *Results) closeReports(j *apitype.JobView, list []apitype.ResultView) er
 	if refused := slices.Compact(slices.Sorted(slices.Values(r.reports.refused))); len(refused) > 0 {
 		say("lanjobs: warning: a report never replaces the file of an item, one that --files names, or an edit that its task has not seen. These were kept: %s", wording.FirstFew(refused, shownReports, ", "))
 	}
-	if r.hasReports() && j.Ended != nil && len(r.Query) == 0 && !r.Failed {
+	if r.hasReports() && j.Ended != nil && len(r.Query) == 0 && r.Aside == "" {
 		if old := r.oldReports(j, list); len(old) > 0 {
 			say("lanjobs: warning: old reports, which no task of this run has written: %s", wording.FirstFew(task.Map(old, task.ShowFile), shownReports, ", "))
 		}

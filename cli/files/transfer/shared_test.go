@@ -62,7 +62,7 @@ func (p *packer) pack(text string) {
 		}
 		return err
 	}))
-	r := &Results{Call: p.call, Job: "j1", Into: p.into, Force: true, History: p.history()}
+	r := &Results{Call: p.call, Job: task.JobID("j" + text), Into: p.into, Force: true, History: p.history()}
 	r.Sources = WatchSources(p.call, &task.Spec{Dir: p.into, Stages: []task.StageSpec{st}}, p.into)
 	if p.isGated && p.read("all.tar") != "" {
 		r.Gate = admitAll{store: replaced.Folder{Dir: p.into, Clock: p.call.Clock}}

@@ -36,6 +36,7 @@ const (
 	FetchFailed    StepKind = "To fetch"
 	FetchLastGood  StepKind = "To fetch its results"
 	FetchSaved     StepKind = "To fetch the last checkpoint"
+	FetchPrevious  StepKind = "To fetch the earlier results"
 	FetchStage     StepKind = "To fetch the last stage that has some"
 	OtherTable     StepKind = "For another stage"
 )
@@ -53,7 +54,6 @@ const (
 	TryCorrected  StepKind = "with a corrected script or files"
 	UseCorrection StepKind = "To use the correction"
 	GiveMoreTime  StepKind = "To give more time all the same"
-	FetchFirst    StepKind = "To keep them, fetch them first"
 	MayCorrect    StepKind = "To use a corrected script or files"
 	FollowNew     StepKind = "Follow it"
 	EndAlert      StepKind = "If this job has fixed it"

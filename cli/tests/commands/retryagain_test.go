@@ -26,10 +26,10 @@ func TestRerunByNumberNamesTheItemsAndAsks(t *testing.T) {
 	b.wants("stderr", b.err.String(), "Run trim/1-2 (b.mov, c.mov) of v")
 	b.wants("stderr", b.err.String(), "not yet started: trim/3 (d.mov)")
 	if b.retryBody() != "" {
-		t.Fatal("results were discarded without an answer")
+		t.Fatal("tasks were repeated without an answer")
 	}
 	b.expect(exit.Done, "retry", "v/trim/1-3", "--all", "--yes")
-	b.wants("stderr", b.err.String(), "discards the results of trim/1-2 (b.mov, c.mov)")
+	b.wants("stderr", b.err.String(), "repeats what has succeeded: trim/1-2 (b.mov, c.mov)")
 	b.wants("the request", b.retryBody(), `"all":true`)
 }
 
@@ -119,4 +119,59 @@ func TestALowerAtLeastIsSentAloneToNewMembers(t *testing.T) {
 	b.save("w.py", "quick")
 	b.expect(exit.Conflict, lower...)
 	b.told("can only change alone, but w.py has changed too")
+}
+
+// outdatedOnce makes the cluster refuse the first retry as outdated, and change the job's revision.
+func (b *fakeMachine) outdatedOnce() {
+	hasRefused := false
+	b.api.Refuse = func(r *http.Request) error {
+		if hasRefused || !strings.HasSuffix(r.URL.Path, "/retry") {
+			return nil
+		}
+		hasRefused = true
+		b.api.jobs[0].view.Revision = "second"
+		return task.NewProblem(task.ErrStaleFence, "the job has moved on", "")
+	}
+}
+
+func (b *fakeMachine) retryBodies() (bodies []string) {
+	for _, r := range b.api.Requests {
+		if strings.HasSuffix(r.Path, "/retry") {
+			bodies = append(bodies, r.Body)
+		}
+	}
+	return bodies
+}
+
+func TestAnUpdateStartsOverAfterAnotherAndReadsItsPipeOnce(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{OnlyUpdates: true})
+	b.hasMember(task.ConditionalRetry.Level, "0.13.0")
+	b.api.jobs[0].view.Revision = "first"
+	b.outdatedOnce()
+	b.w.Input.Stdin = strings.NewReader(strings.Replace(slowJob, "1m", "1h", 1))
+	b.expect(exit.Done, "retry", "score", "--update", "-")
+	bodies := b.retryBodies()
+	if len(bodies) != 2 || b.sent.Stages[0].Timeout != task.Hour {
+		t.Fatalf("it has sent %q, want two updates with the new timeout", bodies)
+	}
+	b.wants("the first request", bodies[0], `"revision":"first"`)
+	b.wants("the second request", bodies[1], `"revision":"second"`)
+}
+
+func TestOnlyAnAnswerSaysWhatItHasSeen(t *testing.T) {
+	preview := apitype.RetryPreview{Notes: []string{repeatsAlign}, Seen: 77}
+	script := repeatingMachine(t, preview)
+	script.expect(exit.Done, "retry", "v", "--all", "--yes")
+	if body := script.retryBody(); strings.Contains(body, "seen") {
+		t.Errorf("a script has sent %s, want no seen", body)
+	}
+	person := repeatingMachine(t, preview)
+	person.outdatedOnce()
+	person.w.Input.TTY = true
+	person.w.Screen.ErrTTY = true
+	person.w.Input.Stdin = strings.NewReader("y\nn\n")
+	person.expect(exit.Bad, "retry", "v", "--all")
+	if bodies := person.retryBodies(); len(bodies) != 1 || !strings.Contains(bodies[0], `"seen":77`) {
+		t.Errorf("a person who declines the second question has sent %q, want one retry that has seen 77", bodies)
+	}
 }

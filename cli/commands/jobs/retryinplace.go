@@ -1,0 +1,88 @@
+package jobs
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"lanjobs/cli/command"
+	"lanjobs/cli/files/transfer"
+	"lanjobs/task"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/wording"
+)
+
+// This file has what a retry does about work in place, whose results have replaced the job's inputs in the folder.
+
+// warnOfSecondPass names the files in the current folder that finished tasks would get as their input, although these tasks have made
+// them. In another folder it finds none, so the delivery warns too.
+func warnOfSecondPass(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) {
+	if !j.HasResults {
+		return
+	}
+	results, err := c.API.Read(ctx, apitype.ListResults.At(j.ID).Where(shardQuery(task.Ref{Stage: body.Stage, Shards: body.Shards})))
+	if err != nil || len(results.Items) == 0 {
+		return
+	}
+	sources, err := transfer.SourcesOf(ctx, c, j.ID, c.Input.Dir, time.Time{})
+	if err != nil {
+		return
+	}
+	var names []string
+	for _, v := range results.Items {
+		if sources.RerunIsSecondPass(ctx, v, c.Flags.Bool("update")) {
+			names = append(names, task.ShowFile(v.Name))
+		}
+	}
+	if len(names) > 0 {
+		c.Report.Warn("lanjobs: warning: this is a second pass in place: the job has changed %s already, and gets its own result as input.",
+			wording.FirstFew(names, 5, ", "))
+	}
+}
+
+// withoutOwnResults removes from some names of inputs those whose files now have a result of the job. Call it after comparing the files
+// with the job, because the job may deliver further results meanwhile.
+func (u *update) withoutOwnResults(ctx context.Context, names []string) []string {
+	if len(names) == 0 || u.stored || !u.job.HasResults {
+		return names
+	}
+	results := map[string][]task.File{}
+	current := apitype.ListResults.At(u.job.ID)
+	for _, request := range []apitype.Endpoint[apitype.None, apitype.List[apitype.ResultView]]{current, current.Set("previous", "1")} {
+		list, err := u.call.API.Read(ctx, request)
+		if err != nil {
+			continue // the files then count as changed; an older node has no previous results
+		}
+		for _, v := range list.Items {
+			if v.IsResult() && !v.Untouched {
+				results[v.Name] = append(results[v.Name], v.File)
+			}
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		isThere := func(result task.File) bool { return transfer.IsCopyOf(ctx, transfer.PathOf(u.spec, name), result) }
+		return slices.ContainsFunc(results[name], isThere)
+	})
+}
+
+// keepStoredFiles gives the update the files of the stored job, if only the job's own results differ from those, and only time limits or
+// success.at_least change. The ledger would take the results for a correction. It would then give running tasks no more time, and refuse
+// the lower success.at_least.
+func (u *update) keepStoredFiles(ctx context.Context) {
+	if !u.sendsFiles() || !u.job.HasResults || u.call.Flags.Bool("all") {
+		return
+	}
+	keys := jobfile.LimitKeys
+	if u.old.ChangesAtLeast(u.spec) {
+		keys = []string{"success"}
+	} else if u.job.Shards.Active() == 0 {
+		return
+	}
+	hasSameStages := u.old.WithAtLeastOf(u.spec).CannotBecome(u.spec) == ""
+	if !hasSameStages || len(u.differingFiles(ctx)) == 0 || u.changesBesides(ctx, keys...) != "" {
+		return
+	}
+	u.spec = u.old.WithLimitsOf(u.spec)
+	u.keepsRest = true
+}

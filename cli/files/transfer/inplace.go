@@ -1,0 +1,81 @@
+package transfer
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"lanjobs/cli/files/syncer"
+	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
+	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
+)
+
+// This file recognises an input that the job has replaced with its own result. Such a file is no edit of the user. But a task that runs
+// again may read it, and would then watermark a photo twice. That is a second pass in place: it is announced, and keeps what it replaces.
+
+// IsCopyOf reports whether the file at a path has the content of a result. It trusts the date that a delivery gives to a file, so that
+// it need not read a folder of videos. Do not use it to decide that a file may be destroyed.
+func IsCopyOf(ctx context.Context, path string, result task.File) bool {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() || info.Size() != result.Size {
+		return false
+	}
+	hasItsDate := result.Modified != 0 && task.DateOf(info.ModTime()) == result.Modified
+	return hasItsDate || syncer.SumOf(ctx, path) == result.Sum
+}
+
+// resultOfJobAt returns the checksum of the file at a path if this machine has delivered the file from a job, and nobody has changed it.
+// Otherwise it returns "".
+func (h *History) resultOfJobAt(ctx context.Context, path string, job task.JobID) task.Sum {
+	if h == nil {
+		return ""
+	}
+	receipt, isKnown := h.book.Find(path)
+	if !isKnown || receipt.Job != job || syncer.SumOf(ctx, path) != receipt.Sum {
+		return ""
+	}
+	return receipt.Sum
+}
+
+// wouldPassAgain reports whether the task of a result edits the file at a path, and would get the content that the file has now, whose
+// checksum is sum. It would not if the job has uploaded an earlier content, or reads its files in another folder.
+func (s *Sources) wouldPassAgain(path string, sum task.Sum, v apitype.ResultView) bool {
+	getsIt := func(name string) bool {
+		sent := SumInSpec(s.files[name])
+		isReadAtStart := sent == ""
+		return sent == sum || isReadAtStart && s.isHome
+	}
+	return slices.ContainsFunc(s.inputsAt(path), getsIt) && s.isEdit(path, v)
+}
+
+// RerunIsSecondPass reports whether a result has replaced an input in the folder, and its task would get it if it ran again. sendsFiles
+// says that the retry sends the folder's files anew.
+func (s *Sources) RerunIsSecondPass(ctx context.Context, v apitype.ResultView, sendsFiles bool) bool {
+	if s == nil || !v.IsResult() || v.Untouched || s.hasSent(v) {
+		return false
+	}
+	path := filepath.Join(s.into, v.Name)
+	isRead := s.wouldPassAgain(path, v.Sum, v) || sendsFiles && s.isEdit(path, v)
+	return isRead && IsCopyOf(ctx, path, v.File)
+}
+
+// warnOfSecondPasses names the files that a second pass has replaced since the last call.
+func (r *Results) warnOfSecondPasses() {
+	r.mu.Lock()
+	names := r.secondPasses
+	r.secondPasses = nil
+	r.mu.Unlock()
+	if len(names) == 0 {
+		return
+	}
+	slices.Sort(names)
+	fate := "The earlier content is in " + task.ShowFile(filepath.Join(r.shownInto(), replaced.DirName)) + "."
+	if r.Expiry.keepsNone() {
+		fate = "With --keep-replaced 0, the earlier content is not kept."
+	}
+	shown := wording.FirstFew(task.Map(names, task.ShowFile), shownKept, ", ")
+	r.Call.Report.Warn("lanjobs: warning: a second pass in place has changed %s again. %s", shown, fate)
+}
