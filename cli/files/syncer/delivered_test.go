@@ -58,7 +58,7 @@ func TestSecondPassOfARetryIsNotFetched(t *testing.T) {
 	w.wantRun(oneMade)
 	w.retry("j1", "a.src", "w(1)")
 	w.wantRun(Summary{Done: 1})
-	w.wantWarning("a.src a second pass in place")
+	w.wantWarning("a.src", "a second pass in place")
 	w.wantRun(Summary{Done: 1})
 	w.wantWarning()
 	w.wantFile("a.src", "w(1)")

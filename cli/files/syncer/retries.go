@@ -210,7 +210,7 @@ func (e *entry) runAgain() {
 // sayNotFetched names the items that keep an earlier result.
 func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
 	if len(inPlace) > 0 {
-		c.cfg.Warn("lanjobs: warning: a retry in job %s may have given %s a second pass in place, so --sync does not fetch its result.",
+		c.cfg.Warn("lanjobs: warning: job %s has newer results for %s. They are not fetched, because a retry may have been a second pass in place.",
 			job, showPaths(inPlace))
 	}
 	if len(edited) > 0 {

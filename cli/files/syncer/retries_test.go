@@ -195,6 +195,17 @@ func TestScheduleFetchesAFailedFileThatWasRetried(t *testing.T) {
 	w.wantStarted(1)
 }
 
+// The entry of an equal file with an equal result looks like that of the same file under a former name.
+func TestLaterSuccessOfAFileWithATwinIsFetched(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.write("a.src", "1")
+	w.write("b.src", "1")
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
+	w.retry("j2", "a.src", "again")
+	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+	w.wantFile("a.out", "w(again)")
+}
+
 func TestFailedRerunKeepsTheResult(t *testing.T) {
 	w := oneFileDone(t)
 	w.retry("j1", "a.src", "bad")

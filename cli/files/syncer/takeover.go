@@ -26,6 +26,9 @@ func (m *mover) followFiles(ctx context.Context) {
 			continue
 		}
 		own := m.record.get(m.paths.rel(item.Path))
+		if m.record.reopened[own.path] { // no other entry has its latest success
+			continue
+		}
 		source, err := m.scanner.sourceAt(own.path)
 		if err != nil || ctx.Err() != nil {
 			continue
