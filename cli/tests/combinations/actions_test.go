@@ -115,13 +115,13 @@ func (p *play) settle() {
 		return
 	}
 	p.await("the job comes to rest", func() bool {
-		job := p.listJobs()[0].ID
+		p.job = p.listJobs()[0].ID
 		blocked := p.blocked()
-		if len(blocked) == 0 || slices.ContainsFunc(blocked, func(a attempt) bool { return a.job != job }) {
+		if len(blocked) == 0 || slices.ContainsFunc(blocked, func(a attempt) bool { return a.job != p.job }) {
 			return false
 		}
 		tasks := map[string]int{}
-		for _, shard := range p.shards(job) {
+		for _, shard := range p.shards(p.job) {
 			tasks[shard.State]++
 		}
 		mayStart := tasks["assigned"]+tasks["backoff"] > 0 || tasks["pending"] > 0 && len(blocked) < parallelism
@@ -154,13 +154,12 @@ func (p *play) taskOf(item string) (task.JobID, int) {
 	if all := p.attemptsAt(item); len(all) > 0 {
 		return all[len(all)-1].job, all[len(all)-1].shard
 	}
-	job := p.currentJob()
-	for _, shard := range p.shards(job) {
+	for _, shard := range p.shards(p.job) {
 		if strings.Contains(shard.Item, item) {
-			return job, shard.Shard
+			return p.job, shard.Shard
 		}
 	}
-	return job, slices.Index(p.items, item) // the blocks of --pipe have no names
+	return p.job, slices.Index(p.items, item) // the blocks of --pipe have no names
 }
 
 func (p *play) nameOf(item string) string {
@@ -325,10 +324,19 @@ func (p *play) retry(item, flags string) {
 	if p.kind.inPlace {
 		line += " --force"
 	}
-	p.judge(p.start(line))
+	// A refusal must not pass for a failed job. Only a job of --sync that has a part of the rows may refuse, and name the way.
+	p.judge(p.mustSay(p.finish(p.start(line)), "runs again|is updated|Repeat your line instead"))
 }
 
-func (p *play) retryJob(string) { p.retry("", "") }
+// retryJob resumes a cancelled job. A run of --sync may have done its items in another job meanwhile, and the retry then repeats them.
+func (p *play) retryJob(string) {
+	for _, a := range p.attempts() {
+		if a.job != p.job {
+			p.repeat([]string{a.item})
+		}
+	}
+	p.retry("", "")
+}
 
 func (p *play) retryItem(item string) {
 	p.order(succeed, item)
@@ -367,9 +375,7 @@ func (p *play) rerunWithFailure(item string) {
 func (p *play) giveMoreTime(item string) {
 	p.timeout += time.Hour
 	c := p.must(fmt.Sprintf("retry %s --dead --update --set timeout=%s", p.nameOf(item), p.timeout))
-	if want := "gets a timeout of"; !strings.Contains(c.stdout()+c.stderr(), want) {
-		p.T.Errorf("lanjobs %s does not say %q", c.line, want)
-	}
+	p.mustSay(c, "gets a timeout of")
 }
 
 func (p *play) passOver(item string) {

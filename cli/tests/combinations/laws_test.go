@@ -15,8 +15,8 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// maxHints is how many hints a user follows.
-const maxHints = 2
+// maxHints is how many hints a user follows: to replace a file, to retry a task, and to fetch the results.
+const maxHints = 3
 
 // judge checks the laws 1 and 2. It waits for a command, and then follows the hints until the results are delivered.
 func (p *play) judge(c *command) {
@@ -89,6 +89,7 @@ func (p *play) compare(place string, values []string) (flaws []string) {
 		switch {
 		case want == nil && !p.damaged[item]:
 			flaws = append(flaws, item+" has never succeeded")
+		case len(got) == 1 && slices.Equal(got, p.latestOfNewestJob(successes)):
 		case len(want) > 1 && p.isAnnouncedSecondPass(item, got, successes):
 		case len(want) > 1:
 			flaws = append(flaws, fmt.Sprintf("%s was processed twice, without a request, a warning or a copy: %s has %v", item, place, got))
@@ -99,8 +100,21 @@ func (p *play) compare(place string, values []string) (flaws []string) {
 	return flaws
 }
 
-// isAnnouncedSecondPass reports whether a file is as docs/guides/sync.md promises after a second pass in place, the only deviation from
-// law 1. The user has asked for the pass and was warned. The file has the new result, and its earlier content is kept; or --sync has left it.
+// latestOfNewestJob returns the result of an item's latest success in the newest job that has one. Only --sync has several jobs,
+// and it follows the one that last had the item (docs/reference/sync.md), so that a retry of an old job cannot undo newer work.
+func (p *play) latestOfNewestJob(successes []attempt) []string {
+	for _, job := range p.listJobs() {
+		for _, a := range slices.Backward(successes) {
+			if a.job == job.ID {
+				return a.result
+			}
+		}
+	}
+	return nil
+}
+
+// isAnnouncedSecondPass reports whether a file is as docs/guides/sync.md promises after a second pass in place.
+// The user has asked for the pass and was warned. The file has the new result, and its earlier content is kept; or --sync has left it.
 func (p *play) isAnnouncedSecondPass(item string, got []string, successes []attempt) bool {
 	warns := func(c *command) bool { return strings.Contains(c.stderr(), "second pass in place") }
 	if !p.repeated[item] || !slices.ContainsFunc(p.commands, warns) {

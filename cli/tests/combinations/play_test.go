@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,8 +46,9 @@ type play struct {
 	items    []string
 	orders   map[string]order
 	commands []*command
-	waiter   *command // the command that waits for the job
-	hasEnded bool     // the job has ended once
+	job      task.JobID // the job that the latest action has found running
+	waiter   *command   // the command that waits for the job
+	hasEnded bool       // the job has ended once
 	timeout  time.Duration
 
 	// What the user has done to each item.
@@ -155,15 +157,6 @@ func (p *play) listJobs() []apitype.JobView {
 	return read[apitype.JobList](p, p.home, "jobs").Items
 }
 
-// currentJob returns the job that has started an item last.
-func (p *play) currentJob() task.JobID {
-	all := p.attempts()
-	if len(all) == 0 {
-		return ""
-	}
-	return all[len(all)-1].job
-}
-
 // shards returns the tasks that work on the items in a job, with their attempts.
 func (p *play) shards(job task.JobID) []apitype.ShardView {
 	all := read[apitype.List[apitype.ShardView]](p, p.home, "jobs/"+string(job)+"/shards?attempts=1").Items
@@ -180,7 +173,7 @@ type command struct {
 
 // start types a line in the user's folder.
 func (p *play) start(line string) *command {
-	line = strings.NewReplacer("JOB", string(p.currentJob()), "KEYS", p.keys()).Replace(line)
+	line = strings.NewReplacer("JOB", string(p.job), "KEYS", p.keys()).Replace(line)
 	c := &command{line: line, output: filepath.Join(p.Dir, fmt.Sprint("command", len(p.commands))), ended: make(chan struct{})}
 	script := fmt.Sprintf("exec lanjobs %s >%s.out 2>%[2]s.err", line, c.output)
 	words := slices.Concat(p.home.Wrap, []string{"LANJOBS_DATA_DIR=" + p.home.Dir, "sh", "-c", script})
@@ -208,6 +201,15 @@ func (p *play) must(line string) *command {
 	c := p.finish(p.start(line))
 	if c.exitCode() != 0 {
 		p.T.Fatalf("lanjobs %s: got exit code %d, want 0", c.line, c.exitCode())
+	}
+	return c
+}
+
+// mustSay fails the test unless the output of a command matches a pattern.
+func (p *play) mustSay(c *command, pattern string) *command {
+	p.T.Helper()
+	if !regexp.MustCompile(pattern).MatchString(c.stdout() + c.stderr()) {
+		p.T.Fatalf("lanjobs %s: got no output that matches %q", c.line, pattern)
 	}
 	return c
 }
