@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/transport"
 )
 
 // clusterAt returns a cluster whose members all have a level.
@@ -89,6 +91,34 @@ func TestAnAnswerHoldsForTheResultOfItsQuestion(t *testing.T) {
 	}
 	c.get("/v1/jobs/scan/results?previous=1&failed=1").problem(400, "invalid", "give one")
 	c.get("/v1/jobs/scan/results/main/0/page?previous=1").problem(404, "not_found", "only while they have room")
+}
+
+// promisingFiles records the files that machines are told to keep.
+type promisingFiles struct {
+	Files
+	promised []task.Sum
+}
+
+func (p *promisingFiles) Locate(ctx context.Context, q transport.HaveRequest) (map[task.Sum][]string, int) {
+	if q.Promise {
+		p.promised = append(p.promised, q.Sums...)
+	}
+	return p.Files.Locate(ctx, q)
+}
+
+func TestARetryReservesNoRoomForPreviousResults(t *testing.T) {
+	for body, want := range map[string]int{`{"all":true}`: 0, `{}`: 1} {
+		c := clusterAt(t, fsm.Level)
+		files := &promisingFiles{Files: lonelyFiles(t)}
+		c.rebuild(func(cfg *Config) { cfg.Files = files })
+		job := c.submit("name: scan\nshards: 2\nresults: [page*]\nretry: {attempts: 1}\nrun: scan\n")
+		c.succeedWith(job, "1")
+		c.fail("n3", job, 0, 1, 9)
+		c.ask("POST", "/v1/jobs/scan/retry", body).ok(&apitype.JobView{})
+		if len(files.promised) != want {
+			t.Errorf("the retry %s has reserved %v, want %d files", body, files.promised, want)
+		}
+	}
 }
 
 func TestAPreviewPromisesNothingThatAnOlderMemberLacks(t *testing.T) {
