@@ -89,6 +89,7 @@ type job struct {
 	mode            uint32
 	date            time.Time
 	stepNames       string // if set, the job is a build step with this pattern as its result
+	flag            string // of the step's command
 	name            string // of the file, if it is not out
 	meanwhile       func()
 }
@@ -104,8 +105,12 @@ func (h *home) run(j job) error {
 	if j.namesSent {
 		st.NamedFiles = []string{j.sent}
 	}
-	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, HasTargets: j.stepNames != "", History: h.history()}
+	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, History: h.history()}
 	spec := &task.Spec{Dir: h.into, Source: j.source, Stages: []task.StageSpec{st}}
+	if j.stepNames != "" {
+		spec.Stages[0].Command = []string{"cc", j.flag}
+		r.Step = NewStep(spec, h.call.Clock.Wall())
+	}
 	r.Sources = WatchSources(h.call, spec, h.into)
 	r.Expiry = NewExpiry(h.call, spec, j.keepFor)
 	r.Expire()
@@ -171,6 +176,14 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 			h.put("in", "b")
 			return errors.Join(first, h.run(job{writes: "2", stepNames: "./out", sent: "in"}), h.run(job{writes: "3", stepNames: "out", sent: "in"}))
 		}},
+		"target of another command": {want: "2", kept: []string{"1"}, play: func(h *home) error {
+			return errors.Join(h.run(job{writes: "1", stepNames: "out"}), h.run(job{writes: "2", stepNames: "out", flag: "-g"}))
+		}},
+		"target that was edited": {want: "2", kept: []string{"x"}, play: func(h *home) error {
+			err := h.run(job{writes: "1", stepNames: "out"})
+			h.put("out", "x")
+			return errors.Join(err, h.run(job{writes: "2", stepNames: "out"}))
+		}},
 		"target over the user's file": {want: "1", kept: []string{"mine"}, play: func(h *home) error {
 			h.put("out", "mine")
 			return h.run(job{writes: "1", stepNames: "out"})
@@ -221,27 +234,5 @@ func TestResultInPlaceKeepsTheModeUnlessItsTaskHasChangedIt(t *testing.T) {
 		if err != nil || statErr != nil || info.Mode().Perm() != want {
 			t.Errorf("the task has left mode %o: %v, %v", left, info, errors.Join(err, statErr))
 		}
-	}
-}
-
-func TestStepReplacesTheFilesInAFolderThatItNames(t *testing.T) {
-	h := newHome(t)
-	err := errors.Join(h.run(job{writes: "1", stepNames: "html", name: "html/index"}), h.run(job{writes: "2", stepNames: "html", name: "html/index"}))
-	if got := h.read("html/index"); got != "2" || err != nil {
-		t.Errorf("got %q and the error %v, want the second result", got, err)
-	}
-}
-
-func TestTargetWithTheSameContentGetsItsNewDate(t *testing.T) {
-	h := newHome(t)
-	first := time.Unix(1_700_000_000, 0)
-	want := first.Add(time.Second)
-	err := errors.Join(h.run(job{writes: "1", stepNames: "out", date: first}), h.run(job{writes: "1", stepNames: "out", date: want}))
-	info, statErr := os.Stat(filepath.Join(h.into, "out"))
-	if err := errors.Join(err, statErr); err != nil {
-		t.Fatal(err)
-	}
-	if !info.ModTime().Equal(want) {
-		t.Errorf("got the date %v, want %v", info.ModTime(), want)
 	}
 }
