@@ -272,6 +272,7 @@ func (c *checker) index() error {
 	same("live jobs", s.Jobs.live, fresh.Jobs.live)
 	same("jobs without slots", slices.Equal(s.Jobs.slotless, fresh.Jobs.slotless), true)
 	same("execs", slices.Equal(s.Jobs.execs, fresh.Jobs.execs), true)
+	same("tied jobs", slices.Equal(s.Jobs.tied, fresh.Jobs.tied), true)
 	same("shards", s.Jobs.shards, fresh.Jobs.shards)
 	same("jobs", len(s.Jobs.at), len(fresh.Jobs.at))
 	same("keys", len(s.Keys.at), len(fresh.Keys.at))

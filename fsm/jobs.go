@@ -23,6 +23,7 @@ type Jobs struct {
 
 	slotless []int // sorted sequence numbers of the unfinished jobs with a stage that needs no slot
 	execs    []int // the same for the execs, which slotless does not have
+	tied     []int // the same for the jobs that are tied to their caller
 }
 
 // Limits on the sequence numbers of jobs, which must fit a 32-bit int.

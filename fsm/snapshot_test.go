@@ -22,7 +22,7 @@ var notStored = map[string]string{
 	"Stage.cancelled": "counted from the shards",
 	"Nodes.at":        "an index",
 	"Jobs.at":         "an index", "Jobs.byKey": "an index", "Jobs.byRequest": "an index", "Jobs.expiries": "rebuilt from the jobs",
-	"Jobs.live": "a count", "Jobs.shards": "a count", "Jobs.weight": "a sum", "Jobs.previousSize": "a sum",
+	"Jobs.live": "a count", "Jobs.shards": "a count", "Jobs.weight": "a sum", "Jobs.previousSize": "a sum", "Jobs.tied": "an index",
 	"Job.epoch": "copy-on-write bookkeeping", "Job.queue": "found by the spec's queue", "Job.weight": "a sum",
 	"Stage.Counts": "counted from the shards", "Stage.Waits": "counted from the shards", "Stage.ready": "rebuilt from the shards",
 	"Spec.Spec": "decoded from Spec.JSON", "Spec.needs": "derived from the spec", "Spec.orders": "derived from the spec",

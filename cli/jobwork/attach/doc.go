@@ -2,6 +2,7 @@
 //
 //	job.go       submits a job, follows it, and cancels it on every other way out
 //	stop.go      the cancel, and the wait for the end of the tasks
+//	tie.go       lets the node cancel the job if this command is killed, and waits for the jobs of killed commands
 //	output.go    notices a closed pipe, and goes on with the other stream
 //	program.go   the exit code of a job that is one program
 //	status.go    the exit status of the command, whatever has ended it
@@ -11,6 +12,7 @@
 //	a signal during the submit        it waits for the answer, and then cancels the job
 //	the cancel is not accepted        it gives up after a while, and says that the job may still be running
 //	the task's machine is silent      the same, once the job's stop_grace has passed
+//	SIGKILL, or a power cut           the local node cancels the job (package node/machine/callers)
 //	the job is that of an earlier     it is left alone
 //	submit with the same key
 package attach

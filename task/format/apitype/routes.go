@@ -17,6 +17,7 @@ var (
 	ListJobs       = route[None, JobList]("GET /v1/jobs")
 	ListFolds      = route[None, FoldList]("GET /v1/folds")
 	ListChanges    = route[None, List[JobChange]]("GET /v1/changes")
+	ListTiedJobs   = route[None, List[TiedJob]]("GET /v1/callers/{ref}/jobs")
 	CancelJobs     = route[None, ActReply]("POST /v1/jobs/cancel")
 	RetryJobs      = route[None, ActReply]("POST /v1/jobs/retry")
 	PauseJobs      = route[None, ActReply]("POST /v1/jobs/pause")
