@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"lanjobs/fsm"
 	"lanjobs/node/raft/boltfile"
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
@@ -153,12 +154,16 @@ func (s *Store) CountFrom(seconds uint64) error {
 	})
 }
 
-// storeFormat is the format version of node.db that this binary writes. It cannot read higher versions.
-const storeFormat = 1
+// The format of node.db is the lowest level of a program that can use the data folder. Programs below firstFormatLevel accept only
+// firstFormat.
+const (
+	firstFormat      = 1
+	firstFormatLevel = 14
+)
 
 // checkFormat returns an error if node.db has a newer format than this binary supports.
 func checkFormat(tx *bbolt.Tx) error {
-	if meta := tx.Bucket(bucketMeta); meta != nil && getNumber(meta, keyFormat) > storeFormat {
+	if meta := tx.Bucket(bucketMeta); meta != nil && getNumber(meta, keyFormat) > fsm.Level {
 		return &FormatError{getNumber(meta, keyFormat)}
 	}
 	return nil
@@ -168,7 +173,24 @@ func checkFormat(tx *bbolt.Tx) error {
 type FormatError struct{ Format uint64 }
 
 func (e *FormatError) Error() string {
-	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, storeFormat)
+	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, fsm.Level)
+}
+
+// RecordLevel stores the level of the node's cluster. Programs of a lower level then refuse the data folder.
+func (s *Store) RecordLevel(level int) error {
+	format := uint64(level)
+	if level < firstFormatLevel {
+		format = firstFormat
+	}
+	var stored uint64
+	err := s.view(bucketMeta, func(b *bbolt.Bucket) error {
+		stored = max(getNumber(b, keyFormat), firstFormat)
+		return nil
+	})
+	if err != nil || stored == format {
+		return err
+	}
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error { return putNumber(b, keyFormat, format) })
 }
 
 // RecordVersion stores which version of lanjobs uses the data folder, so that an older binary can tell the user which version is needed.
@@ -176,9 +198,7 @@ func (s *Store) RecordVersion(version string) error {
 	if s.WrittenBy() == version {
 		return nil
 	}
-	return s.update(bucketMeta, func(b *bbolt.Bucket) error {
-		return errors.Join(putNumber(b, keyFormat, storeFormat), b.Put(keyVersion, []byte(version)))
-	})
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keyVersion, []byte(version)) })
 }
 
 // WrittenBy returns the version of lanjobs that last used the data folder, or "" if it is unknown.
