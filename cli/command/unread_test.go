@@ -1,5 +1,3 @@
-//go:build linux || darwin
-
 package command
 
 import (
@@ -8,21 +6,28 @@ import (
 	"testing"
 )
 
-func TestHasUnreadNeitherBlocksNorReads(t *testing.T) {
+func TestLookAtStandardInputNeitherBlocksNorReads(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer r.Close()
 	in := &Input{Stdin: r}
-	if !in.HasUnread() {
-		t.Error("a slow writer is not seen")
+	expect := func(pipe string, wantUnread, wantBytes bool) {
+		t.Helper()
+		if unread, bytes := in.HasUnread(), in.HasWaitingBytes(); unread != wantUnread || bytes != wantBytes {
+			t.Errorf("%s: got HasUnread %v and HasWaitingBytes %v, want %v and %v", pipe, unread, bytes, wantUnread, wantBytes)
+		}
 	}
-	if _, err := w.WriteString("a\n"); err != nil || !in.HasUnread() {
-		t.Errorf("the data is not seen: %v", err)
+	expect("a slow writer", true, false)
+	if _, err := w.WriteString("a\n"); err != nil {
+		t.Fatal(err)
 	}
+	expect("data", true, true)
 	w.Close()
-	if left, _ := io.ReadAll(r); string(left) != "a\n" || in.HasUnread() {
-		t.Errorf("left %q", left)
+	expect("data of a writer that has exited", true, true)
+	if left, _ := io.ReadAll(r); string(left) != "a\n" {
+		t.Errorf("got %q from the pipe, want all that was written", left)
 	}
+	expect("an empty pipe without a writer", false, false)
 }

@@ -127,7 +127,7 @@ func (j *Job) endedBy(cause error, left *leftover) error {
 	switch {
 	case errors.Is(cause, exit.ErrTimedOut):
 		return &exit.Error{Code: exit.TimedOut, Detail: fmt.Sprintf("%s passed (--timeout).", j.Call.Opt.Timeout)}
-	case follow.CannotWrite(cause) && errors.Is(cause, syscall.EPIPE):
+	case follow.IsClosedPipe(cause):
 		return killedBy(syscall.SIGPIPE)
 	}
 	return cause
