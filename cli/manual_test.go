@@ -82,7 +82,7 @@ func (con *console) parseScript(place, script string) (parsed int) {
 			if c.Path != "lanjobs run" {
 				return nil
 			}
-			_, err := request.Parse(c.AsTyped, request.Environment{Dir: c.Input.Dir, GOOS: "linux", Getenv: func(string) string { return "secret" }})
+			_, err := request.Parse(c.AsTyped, request.Environment{Dir: c.Input.Dir, GOOS: "linux", Getenv: func(string) string { return "secret" }, Environ: os.Environ})
 			return err
 		})
 		if err != nil {

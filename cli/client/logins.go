@@ -35,11 +35,15 @@ func LoginsOf(u *user.User, goos string) (*Logins, error) {
 		return nil, &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("the home folder of %s cannot be opened (%v).", u.Username, err),
 			Hint: paste.Command("sudo lanjobs login localhost --grant %s", u.Username), Cause: err}
 	}
-	settings := ".config"
+	return &Logins{base: u.HomeDir, dir: path.Join(ConfigDirInHome(goos), loginsDir), uid: uid, gid: gid}, root.Close()
+}
+
+// ConfigDirInHome returns the usual configuration folder of a Unix user, relative to the home folder.
+func ConfigDirInHome(goos string) string {
 	if goos == "darwin" {
-		settings = "Library/Application Support"
+		return "Library/Application Support"
 	}
-	return &Logins{base: u.HomeDir, dir: path.Join(settings, loginsDir), uid: uid, gid: gid}, root.Close()
+	return ".config"
 }
 
 // Logins stores one user's credentials: a folder for each cluster, with a key that only this user can read. Root may write them with

@@ -39,7 +39,7 @@ func (h *house) pasteEdits(t *testing.T, p plan) (count int) {
 			}
 			values = append(values, flag[1])
 		}
-		set, _ := jobfile.ParseSet(values, nil)
+		set, _ := jobfile.ParseSet(values, jobfile.Environment{})
 		h.specs[name], err = revise.Apply(h.specs[name], revise.Change{Set: set})
 		if err != nil {
 			t.Fatalf("%s: %v", piece.Text, err)

@@ -15,7 +15,7 @@ import (
 )
 
 func loadWith(text string, words ...string) (*task.Spec, []task.Diagnostic) {
-	set, err := ParseSet(words, func(string) string { return "" })
+	set, err := ParseSet(words, Environment{Getenv: func(string) string { return "" }})
 	if err != nil {
 		return nil, []task.Diagnostic{{Path: "--set", Message: err.Error()}}
 	}
@@ -68,7 +68,7 @@ func TestSetMeansTheSameAsAKeyInTheFile(t *testing.T) {
 		if again, _ := mustLoad(t, source); !reflect.DeepEqual(got, want) || !reflect.DeepEqual(again, want) {
 			t.Errorf("%s with %s:\ngot  %+v\nwant %+v\nsource:\n%s", c.file, c.flags, got, want, source)
 		}
-		if set, _ := ParseSet(flags, nil); !maps.Equal(SetKeys(source), set) {
+		if set, _ := ParseSet(flags, Environment{}); !maps.Equal(SetKeys(source), set) {
 			t.Errorf("%s with %s: the source records %v", c.file, c.flags, SetKeys(source))
 		}
 	}

@@ -139,3 +139,16 @@ func mustSurviveItsArgs(t *testing.T, want *Request) {
 		t.Fatalf("%q became %q", want.Args(), parsed.Args())
 	}
 }
+
+func TestStoredArgumentsHaveTheVariablesOfAPattern(t *testing.T) {
+	env := typedAt
+	env.Environ = func() []string { return []string{"OMP_A=1", "OMP_B=2", "TOKEN=secret"} }
+	r, err := Parse([]string{"--set", "env.OMP_*", "--set", "env.OMP_B=typed", "--set", "env.NONE_*", "--", "true"}, env)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"--set=env.OMP_B=typed", "--set=env.OMP_A=1", "--", "true"}
+	if got := r.Args(); !slices.Equal(got, want) {
+		t.Errorf("got the arguments %q, want %q", got, want)
+	}
+}
