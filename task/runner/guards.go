@@ -65,7 +65,7 @@ func (g *guards) startWith(kind guard.Config, restrict func(*exec.Cmd)) (string,
 	}
 	defer ready.Close()
 	c := guard.Config{Dir: g.cfg.Dir, Id: id, Build: kind.Build, Single: kind.Single, Socket: g.socket(id), Idle: g.cfg.GuardIdle, Cgroups: !g.cfg.NoCgroups, LowPriority: !g.cfg.NormalPriority,
-		CgroupBase: g.groups.Dir}
+		CgroupBase: g.groups.Dir, EndsWithNode: g.cfg.TasksEndWithNode}
 	cmd := exec.Command(g.cfg.Exe, append([]string{guard.Command}, c.Args()...)...)
 	cmd.Stdout = stdout
 	cmd.Stderr = logFile

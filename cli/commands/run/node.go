@@ -66,6 +66,7 @@ func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) e
 	defer unlock()
 	cfg := c.Host.Config()
 	cfg.DataDir, cfg.Embedded = dir, true
+	cfg.TasksEndWithNode = e.request.StartsOnce()
 	if errors.Is(local.CheckIdentity(cfg), legacy.ErrFolder) {
 		if err := c.Host.Nodes.SetAside(cfg); err != nil {
 			return err
@@ -88,7 +89,7 @@ func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) e
 	if err := awaitReady(ctx, c); err != nil {
 		return err
 	}
-	if err := cancelLeftovers(ctx, c); err != nil {
+	if err := cancelLeftovers(ctx, c, e.request.StartsOnce()); err != nil {
 		return err
 	}
 	e.embedded = true

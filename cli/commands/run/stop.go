@@ -49,8 +49,8 @@ func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 }
 
 // cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder. It waits for their cleanups,
-// which would otherwise take back the preparation of the new job.
-func cancelLeftovers(ctx context.Context, c *command.Call) error {
+// which would otherwise take back the preparation of the new job. An attached step waits for all of them, because it may write the same files.
+func cancelLeftovers(ctx context.Context, c *command.Call, isStep bool) error {
 	all, err := client.Gather(ctx, c.API, apitype.ListJobs)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func cancelLeftovers(ctx context.Context, c *command.Call) error {
 		if err := c.API.CancelUnasked(ctx, j.ID, "left by an earlier lanjobs run"); err != nil {
 			return err
 		}
-		if hasCleanup(&j) {
+		if isStep || hasCleanup(&j) {
 			awaitCleanups(ctx, c, j)
 		}
 	}

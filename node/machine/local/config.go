@@ -41,6 +41,8 @@ type Config struct {
 	Service bool
 	// RestrictTasks makes tasks run without the rights of an administrator of Windows.
 	RestrictTasks bool
+	// TasksEndWithNode stops the tasks when this process dies. It is set for the node inside `lanjobs run --attach`.
+	TasksEndWithNode bool
 	// NoopRunner is for benchmarks: attempts succeed without a process.
 	NoopRunner bool
 	// HideCPUSpeed is for tests: the node does not report the speed of its CPU, so the cluster keeps the one that it knows.

@@ -53,9 +53,20 @@ func (g *guard) serve(conn net.Conn, out *Outbox) {
 	if g.node.out == out {
 		g.node.out = nil
 		g.releaseAll()
+		g.stopWithNode()
 	}
 	g.mu.Unlock()
 	async.Wake(g.changed)
+}
+
+// stopWithNode stops all attempts if Config.EndsWithNode is set. The caller holds guard.mu.
+func (g *guard) stopWithNode() {
+	if !g.cfg.EndsWithNode {
+		return
+	}
+	for _, a := range g.held {
+		g.stop(a, task.StopShutdown, a.launch.StopGrace.Duration())
+	}
 }
 
 // handle processes a message from the node. It ignores messages on a replaced connection. Otherwise the guard could start an attempt that

@@ -68,7 +68,7 @@
 //
 // # When something fails
 //
-//	the node dies or hangs   tasks keep running; each is stopped at its own deadline
+//	the node dies or hangs   tasks keep running; each is stopped at its own deadline, or at once with Config.EndsWithNode
 //	the guard hangs          on Linux the kernel continues it if it is stopped, or else kills it and all tasks when a lease ends (killtimer.go)
 //	the guard dies           its parent kills all processes of the tasks (package watcher), and so does the node
 //	                         output of the last 100 ms may be lost, if it was the first of its task
