@@ -43,8 +43,8 @@ bench-log: build ## short tasks and a start with a full Raft log, beside an earl
 bench-sweep: build ## a numpy sweep with and without resources.cpu, beside GNU parallel (Linux; needs parallel and python3-numpy with OpenBLAS)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestSweep$$'
 
-bench-make: build ## 200 attached steps of make -j8, beside plain make and one list (Linux)
-	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestMake$$'
+bench-make: build ## 200 attached steps of make -j8, beside plain make and one list (Linux; with a full history: STORED=10000)
+	LANJOBS_BENCH_STORED=$(STORED) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestMake$$'
 
 bench-ps: build ## ps -o wide for 500 running tasks on 20 nodes (Linux)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestPs$$' -timeout 20m

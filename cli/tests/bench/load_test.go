@@ -59,7 +59,7 @@ func (b *bench) singleJobs(c *benchCluster, jobs int) float64 {
 // manyJobs measures finished one-shard jobs per second, with many jobs in each request.
 func (b *bench) manyJobs(c *benchCluster, jobs int) float64 {
 	const each = 500
-	n, spec := c.leader(), b.spec("name: single\ncommand: [x]\n")
+	n, spec := c.leader(), b.spec("name: single\ncommand: [\"true\"]\n")
 	return b.load(n, jobs, each, 8, func(from int) {
 		var body bytes.Buffer
 		for i := range each {

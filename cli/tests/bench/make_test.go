@@ -30,7 +30,8 @@ type builder struct {
 func TestMake(t *testing.T) {
 	needAll(t, "make")
 	b := newBench(t)
-	node := b.alone(8).nodes[0]
+	cluster := b.alone(8)
+	node := cluster.nodes[0]
 	t.Setenv("LANJOBS_DATA_DIR", node.Dir)
 	t.Setenv("LANJOBS", b.exe)
 	t.Setenv("STEPS", strconv.Itoa(makeSteps))
@@ -38,6 +39,9 @@ func TestMake(t *testing.T) {
 	b.write("Makefile", "all: $(addsuffix .made,$(shell seq $(STEPS)))\n%.made:\n\t$(RUN) touch $@\n")
 	earlier := b.run("run", "--detach", "--name", "earlier", "--workdir=", "--", "true")
 	b.run("wait", earlier)
+	if stored, err := strconv.Atoi(os.Getenv("LANJOBS_BENCH_STORED")); err == nil {
+		b.manyJobs(cluster, stored)
+	}
 
 	builders := []*builder{
 		{name: "`make -j8`", line: `make -s -j8`},
