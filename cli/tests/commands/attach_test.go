@@ -2,8 +2,10 @@ package commands
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/node/machine/callers"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/apitest"
@@ -295,6 +298,47 @@ func TestAttachWarnsOfAMachineWithItsOwnFolder(t *testing.T) {
 			b.expect(exit.Done, slices.Concat([]string{"run", "-q", "--attach"}, strings.Fields(flags), []string{"--", "x"})...)
 			if strings.Contains(b.err.String(), "nas") != warns {
 				t.Errorf("%q: stderr %q", flags, b.err)
+			}
+		})
+	}
+}
+
+func TestStepWaitsForTheJobOfAKilledCommandInItsFolder(t *testing.T) {
+	for name, c := range map[string]struct {
+		orphan    apitype.TiedJob
+		lasts     time.Duration
+		wantWait  time.Duration
+		wantsWord bool
+	}{
+		"it stops":              {apitype.TiedJob{Workdir: "/work"}, 3 * time.Second, 3 * time.Second, false},
+		"it does not stop":      {apitype.TiedJob{Workdir: "/work"}, time.Hour, 40 * time.Second, true},
+		"its machine is silent": {apitype.TiedJob{Workdir: "/work", Silent: true}, time.Hour, 0, true},
+		"it is elsewhere":       {apitype.TiedJob{Workdir: "/other"}, time.Hour, 0, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newAttachMachine(t)
+			b.api.view.Level = callers.Level
+			ownDir := b.w.Machine.DataDir() + "-run"
+			if err := errors.Join(os.MkdirAll(ownDir, 0o700), os.WriteFile(filepath.Join(ownDir, "callers.lock"), nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			start := time.Now()
+			b.api.Reply(apitype.ListTiedJobs, func(r *http.Request) (list apitype.List[apitype.TiedJob]) {
+				if time.Since(start) < c.lasts {
+					c.orphan.ID, c.orphan.Caller = "jorphan", task.RequestID(r.PathValue("ref")+"1")
+					list.Items = []apitype.TiedJob{c.orphan}
+				}
+				return list
+			})
+			var waited time.Duration
+			play := b.api.onSubmit
+			b.api.onSubmit = func(j *fakeJob) {
+				waited = time.Since(start).Truncate(time.Second)
+				play(j)
+			}
+			code := b.run("run", "--attach", "--workdir", "/work", "--", "x")
+			if code != 0 || waited != c.wantWait || strings.Contains(b.err.String(), "jorphan") != c.wantsWord {
+				t.Errorf("%s: got exit %d, a submit after %v and stderr %q; want 0, %v and a warning: %v", name, code, waited, b.err, c.wantWait, c.wantsWord)
 			}
 		})
 	}

@@ -22,7 +22,7 @@ const otherToolsPage = "docs/guides/other-tools.md"
 
 func TestNetGuideWithQuickTools(t *testing.T) {
 	t.Parallel()
-	systemtest.NeedPrograms(t, "make", "xargs", "parallel", "python3")
+	systemtest.NeedPrograms(t, "make", "ninja", "cc", "xargs", "parallel", "python3")
 	_, mini := clusterForTools(t)
 	followToolSections(t, mini)
 }
@@ -49,6 +49,11 @@ func clusterForTools(t *testing.T) (*harness.Lab, userTerminal) {
 	l, w := harness.LAN(t)
 	terminals := threeTerminals(w)
 	mini := terminals["mini"]
+	// A step without HOME finds its home folder in the user database.
+	const setHome = `sed '/^nobody:/s|:[^:]*\(:[^:]*\)$|:/home/me\1|' /etc/passwd >/run/passwd; chmod 644 /run/passwd; mount --bind /run/passwd /etc/passwd`
+	if output, code := l.Command(slices.Concat(mini.enterAsRoot, []string{"sh", "-ec", setHome})...); code != 0 {
+		t.Fatalf("cannot set the home folder: exit %d: %s", code, output)
+	}
 	mini.install(l.Exe)
 	mini.run("lanjobs init --slots 4", "", 0)
 	for _, name := range []string{"nas", "pc"} {

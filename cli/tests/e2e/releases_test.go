@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/format/legacy"
@@ -42,6 +44,16 @@ func TestProcUpgradeWorkersFirst(t *testing.T) {
 func TestProcUpgradeLeaderFirst(t *testing.T) {
 	tier.Long(t) // it varies TestProcUpgradeWorkersFirst
 	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) { rollingUpgrade(t, harness.Release(t, commit), syscall.SIGTERM) })
+}
+
+// Without the refusal, the earlier node would start, fail to register, and let its job wait for ever.
+func TestProcEarlierReleaseRefusesTheFolderOfARunWithoutANode(t *testing.T) {
+	t.Parallel()
+	old := harness.Release(t, harness.NewestBelow(t, fsm.Level))
+	l := harness.NewLab(t)
+	n := l.Add("a", "")
+	l.Must(n, "run", "--local", "--", "true")
+	l.Using(old.Exe).Want(n, int(exit.Conflict), "was written by", "run", "--local", "--timeout", "1m", "--", "true")
 }
 
 // everyPair runs everyday commands of both versions against every node.

@@ -136,6 +136,25 @@ func TestWineRunsTypedCommands(t *testing.T) {
 	p.want(1, `no program "nowhere"`, "run", "--", "nowhere")
 }
 
+func TestWineEndsTheJobOfAKilledCommand(t *testing.T) {
+	p := newPC(t)
+	p.want(0, "", "run", "--detach", "--", "cmd", "/c", "exit") // starts the node
+	caller := exec.Command("wine", p.exe, "run", "--attach", "--name", "step", "--", "cmd", "/c", forever)
+	caller.Dir, caller.Env = p.dir, append(os.Environ(), "LANJOBS_DATA_DIR="+p.data)
+	if err := caller.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer caller.Wait()
+	defer caller.Process.Kill()
+	p.shows("step", "ls", "--state", "running")
+	p.want(0, "", "run", "--attach", "--", "cmd", "/c", "exit")
+	p.want(0, "step", "ls", "--state", "running")
+	if err := caller.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	p.shows("command was killed", "show", "step")
+}
+
 // Wine has no Go here, so a batch file answers "go env GOROOT".
 func TestWineRunsTheFirstJob(t *testing.T) {
 	p := newPC(t)

@@ -136,7 +136,7 @@ var excuses = []struct {
 	{"it makes no files", []place{
 		{file: "count.yaml"}, {"README.md", "--schedule"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
 		{"shards.md", "name: greet"}, {"shards.md", "name: sums"}, {"shards.md", "name: welcome"},
-		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
+		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP_NUM"}, {"environment.md", "printenv OMP_SCHEDULE"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
 		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "exit 3"},
@@ -154,8 +154,8 @@ var excuses = []struct {
 	{"the name of its file has the fence, so no two runs are equal", []place{{"shards.md", "make_part"}}},
 	{"it needs a container", []place{{"containers.md", "sweep.py"}, {"containers.md", "name: transcribe"}, {"tasks.md", "name: encode"}, {file: "image.yaml"}}},
 	{"another tool owns its retries; TestNetGuideWithQuickTools interrupts it", []place{
-		{"other-tools.md", "make -j20"}, {"other-tools.md", "LC_ALL=C"}, {"other-tools.md", "{threads}"}, {"other-tools.md", "xargs"},
-		{"other-tools.md", "--termseq"},
+		{"other-tools.md", "make -s -j20"}, {"other-tools.md", "LC_ALL=C"}, {"other-tools.md", "{threads}"}, {"other-tools.md", "xargs"},
+		{"other-tools.md", "--termseq"}, {"other-tools.md", "lease.ttl"},
 	}},
 	{"TestRealPrograms plays it", []place{{"checkpoints.md", "gmx mdrun"}, {file: "povray.yaml"}}},
 	{"it needs Windows", []place{{file: "windows.yaml"}, {file: "sources-windows.yaml"}}},
