@@ -23,6 +23,7 @@
 //	unfetched results fill the disk            attempts wait, and say what to type
 //	disk full, or a forbidden file name        the shard goes to another machine
 //	no other machine takes the second copy     one copy is enough for now; the copier tries again every minute
+//	a machine fails to take a second copy      it is asked last, and after 90 s in vain not at all, until it passes a test in the background
 //	the lease is lost while results are saved  the ledger refuses the results, and the files are cleaned up later
 //
 // # The way of a file
