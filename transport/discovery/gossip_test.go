@@ -203,6 +203,26 @@ func (c cutUDP) WriteTo(b []byte, to net.Addr) (int, error) {
 	return c.PacketConn.WriteTo(b, to)
 }
 
+func TestRepeatedDropoutsAreNotReportedAsBlocked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := memnet.New()
+		defer n.Close()
+		var cut atomic.Bool
+		all := gossipers(t, n, 2, func(g *gossiper) { g.UDP = cutUDP{g.UDP, &cut} })
+		defer stopAll(all)
+		timeUntil(time.Minute, complete(all))
+		for dropout := range 10 {
+			cut.Store(true)
+			time.Sleep(4 * time.Second)
+			cut.Store(false)
+			if all[0].UDPBlocked() {
+				t.Fatalf("after dropout %d, a firewall is suspected; want none, because datagrams pass in between", dropout)
+			}
+			time.Sleep(9 * time.Second)
+		}
+	})
+}
+
 // Datagrams are lost for some seconds while the gossip key changes. This must not be reported as a firewall.
 func TestBriefUDPLossIsNotReportedAsBlocked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
