@@ -117,6 +117,8 @@ func ports(f *Facts) apitype.Finding {
 		case p.Blocked:
 		case p.Sent == 0: // gossip has not found it yet
 			tcpOnly = append(tcpOnly, p.Name)
+		case p.isSlow() && (p.Got == 0 || p.BackGot == 0): // its answers to the UDP test may only have come too late
+			tcpOnly = append(tcpOnly, p.Name)
 		case p.Got == 0 && p.BackGot > 0: // a firewall allows replies but blocks incoming requests
 			udp = append(udp, "into "+p.Name)
 			fixes = append(fixes, there)
@@ -187,8 +189,18 @@ func byOS(goos, linux, darwin, windows string) string {
 // lossWarn is the fraction of lost UDP packets above which the doctor warns.
 const lossWarn = 0.02
 
+// roundTripWarn is the round trip above which the doctor warns. Each short task waits for several of them.
+const roundTripWarn = 200 * time.Millisecond
+
+func (p Peer) isSlow() bool { return p.RoundTrip > roundTripWarn }
+
+// slowness describes the round trip to a peer.
+func (p Peer) slowness() string {
+	return fmt.Sprintf("%s takes %d ms", p.Name, p.RoundTrip.Milliseconds())
+}
+
 func network(f *Facts) apitype.Finding {
-	var lossy, asleep []string
+	var slow, lossy, asleep []string
 	var silent []Peer
 	tried := 0
 	for _, p := range f.Node.Peers {
@@ -198,6 +210,8 @@ func network(f *Facts) apitype.Finding {
 			asleep = append(asleep, p.sleep())
 		case p.isSilent():
 			silent = append(silent, p)
+		case p.isSlow():
+			slow = append(slow, p.slowness())
 		case sent > 0 && got > 0:
 			tried += sent
 			if lost := 1 - float64(got)/float64(sent); lost > lossWarn {
@@ -212,6 +226,9 @@ func network(f *Facts) apitype.Finding {
 		return warn("lanjobs was stopped on "+names, "Start it there: "+paste.Command("lanjobs restart")+", or start its service")
 	case len(silent) > 0:
 		return warn("silent: "+firstFew(task.Map(silent, Peer.silence), ", "), silenceFix(f, silent))
+	case len(slow) > 0:
+		return warn("a round trip to "+firstFew(slow, ", to ")+", which slows short tasks down",
+			"Look on both machines for a program that fills the link, such as a backup or a download, for weak Wi-Fi, and for a lack of CPU time")
 	case len(lossy) > 0:
 		return warn("gossip UDP to "+firstFew(lossy, ", "), "Use a cable instead of Wi-Fi, or a nearer access point")
 	case len(asleep) > 0:

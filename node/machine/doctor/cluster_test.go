@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/task/format/apitype"
 )
@@ -37,5 +38,22 @@ func TestPortsSayWhyTheyAreNotTested(t *testing.T) {
 		if got.Level != c.level || !strings.Contains(got.Text, c.text) {
 			t.Errorf("want %s %q, got %+v", c.level, c.text, got)
 		}
+	}
+}
+
+func TestSlowRoundTripIsNamed(t *testing.T) {
+	f := well()
+	peer := &f.Node.Peers[0]
+	peer.RoundTrip = 150 * time.Millisecond
+	if got := network(f); got.Level != apitype.LevelOK {
+		t.Errorf("with 150 ms, got %+v, want no warning", got)
+	}
+	peer.RoundTrip = 1200 * time.Millisecond
+	peer.Got, peer.BackGot = 0, 0 // the UDP test waits for a second
+	if got := network(f); got.Level != apitype.LevelWarn || !strings.Contains(got.Text, peer.Name+" takes 1200 ms") {
+		t.Errorf("got %+v, want a warning with the machine and its round trip", got)
+	}
+	if got := ports(f); strings.Contains(got.Text, "blocked") {
+		t.Errorf("got %+v, want no firewall to be blamed", got)
 	}
 }

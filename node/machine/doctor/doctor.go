@@ -140,6 +140,8 @@ type Peer struct {
 	Port    int  // the peer's cluster port, if it is known
 	Blocked bool // the peer accepts no incoming connections, and is reached by a detour
 	Detour  bool // the peer has reached this machine by a detour
+	// RoundTrip is the median time of some calls on an open connection, or 0 if it was not measured.
+	RoundTrip time.Duration
 	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.
 	HasClock bool
 	Ahead    time.Duration

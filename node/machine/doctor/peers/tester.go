@@ -21,6 +21,7 @@ import (
 const (
 	peerTimeout = 15 * time.Second
 	echoes      = 20
+	timedPings  = 5 // for the median round trip
 	fewEchoes   = 3 // for a member that has not answered by TCP
 )
 
@@ -140,6 +141,7 @@ func (t *Tester) testPeer(ctx context.Context, id task.NodeID, peer doctor.Peer)
 		peer.Ahead, peer.HasClock = shown.Sub(t.Clock.Wall()), true
 	}
 	peer.Disk = warm.Disk
+	peer.RoundTrip = t.roundTrip(ctx, id)
 	// The ping may have used a connection that is older than a firewall, so only a new one tests the port. A frozen member may miss that
 	// by chance, and a large cluster is spared the handshakes.
 	needsDetour := t.Net.NeedsDetour(id)
@@ -165,6 +167,25 @@ func (t *Tester) testPeer(ctx context.Context, id task.NodeID, peer doctor.Peer)
 	}
 	peer.Sent, peer.Got = t.Net.Gossip.Echo(ctx, id, echoes)
 	return peer
+}
+
+// roundTrip returns the median time of some pings on the open connection to a member. It returns 0 if the first one fails.
+func (t *Tester) roundTrip(ctx context.Context, id task.NodeID) time.Duration {
+	ctx, cancel := transport.WithTimeout(ctx, t.Clock, peerTimeout/4) // leaves time for the other tests
+	defer cancel()
+	var times []time.Duration
+	for range timedPings {
+		began := t.Clock.Awake()
+		if _, err := transport.Ping(ctx, t.Net.Caller, id); err != nil {
+			break
+		}
+		times = append(times, t.Clock.Awake()-began)
+	}
+	if len(times) == 0 {
+		return 0
+	}
+	slices.Sort(times)
+	return times[len(times)/2]
 }
 
 // BelieveTests replaces what gossip says about each voter by the result of its test, if there was one.
