@@ -115,6 +115,14 @@ func (c *Core) awaitSuccessor(ctx context.Context) bool {
 // blocked reports whether a member accepts no incoming connections, and therefore gets no vote.
 func (c *Core) blocked(id task.NodeID) bool { return c.parts.Blocked != nil && c.parts.Blocked(id) }
 
+// dials reports whether one member is known to reach the port of another.
+func (c *Core) dials(from, to task.NodeID) bool {
+	if c.parts.Dials == nil {
+		return !c.blocked(to)
+	}
+	return c.parts.Dials(from, to)
+}
+
 // alone reports whether the cluster has no other member.
 func (c *Core) alone() (alone bool) {
 	c.Ledger.Read(func(s *fsm.State) { alone = len(s.Nodes.Members()) <= 1 })

@@ -38,6 +38,9 @@
 // A leader that is clearly the fastest voter passes the lead to one that is as dependable (relief.go). It waits for a stable and idle
 // cluster, tries at most once a day, and changes no votes (reliever.go).
 //
+// A leader that has been unable to dial a voter for 30 s passes the lead to a voter that dials all others and is about as dependable
+// (hub.go). The new leader sees no cut, so the lead stays there however often that link comes and goes.
+//
 // # Membership changes
 //
 // A machine is removed from Raft first and from the ledger second (node/leader/members.go), because a missing machine that still counts as

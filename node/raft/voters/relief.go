@@ -74,7 +74,7 @@ func (s seat) asDependableAs(leader seat) bool {
 
 // keepsUpWith reports whether a machine's link, disk, CPU and memory would let it lead about as well as the leader.
 func (s seat) keepsUpWith(leader seat) bool {
-	link := !s.WasSlow && s.Ping <= quickPing
+	link := s.DialsAll && !s.WasSlow && s.Ping <= quickPing
 	disk := s.Write <= max(quickWrite, 2*leader.Write)
 	cpu := s.MilliCPU >= leastMilliCPU && s.Core*slowestCore >= leader.Core
 	computes := cpu && s.MemoryMB >= min(leastMemoryMB, leader.MemoryMB)

@@ -12,6 +12,7 @@ import (
 func unequal() []seat {
 	return seats(3, func(i int, s *seat) {
 		s.Voter, s.Presence = true, 0.9
+		s.DialsAll = true
 		s.fitness = fitness{Speed: []float64{6, 4, 1}[i], Core: 100, MilliCPU: 4000, MemoryMB: 8000}
 	})
 }
@@ -29,6 +30,7 @@ func TestReliefIsTheSlowestDependableVoter(t *testing.T) {
 			"just back":     func(_, c *seat) { c.JustReturned = true },
 			"often away":    func(_, c *seat) { c.Presence = 0.8 },
 			"far away":      func(_, c *seat) { c.Ping = time.Second / 100 },
+			"cut off":       func(_, c *seat) { c.DialsAll = false },
 			"slow disk":     func(_, c *seat) { c.Write = time.Second / 50 },
 			"slow core":     func(_, c *seat) { c.Core = 20 },
 			"half a core":   func(_, c *seat) { c.MilliCPU = 500 },

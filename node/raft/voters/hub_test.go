@@ -1,0 +1,44 @@
+package voters
+
+import (
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+func TestLeadGoesOnlyToADependableHub(t *testing.T) {
+	for want, stories := range map[task.NodeID]map[string]func(leader, cutOff, hub *seat){
+		"c": {
+			"all are alike":       func(_, _, _ *seat) {},
+			"both are laptops":    func(a, _, c *seat) { a.Laptop, a.Unsteady, c.Laptop, c.Unsteady = true, true, true, true },
+			"both are promoted":   func(a, _, c *seat) { a.Seat, c.Seat = fsm.NodePromote, fsm.NodePromote },
+			"the hub is younger":  func(_, _, c *seat) { c.Presence = 0.7 },
+			"the hub has started": func(_, _, c *seat) { c.JustReturned = true },
+		},
+		"": {
+			"the cut is new":           func(_, b, _ *seat) { b.BlockedMs = 20 * task.Second },
+			"the voter is off":         func(_, b, _ *seat) { b.Reached = false },
+			"the hub's links flap":     func(_, _, c *seat) { c.DialsAllMs = 20 * task.Second },
+			"the hub is a laptop":      func(a, _, c *seat) { a.Unsteady, c.Laptop, c.Unsteady = true, true, true },
+			"the hub yields or sleeps": func(_, _, c *seat) { c.Unsteady = true },
+			"the hub is often off":     func(_, _, c *seat) { c.Presence = 0.5 },
+			"the hub is drained":       func(_, _, c *seat) { c.Draining = true },
+			"the hub was frozen":       func(_, _, c *seat) { c.WasFrozen = true },
+			"the hub is demoted":       func(_, _, c *seat) { c.Seat = fsm.NodeDemote },
+			"the hub lags":             func(_, _, c *seat) { c.CaughtUp = false },
+			"the leader is promoted":   func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
+			"the leader holds --only":  func(a, _, _ *seat) { a.Only = true },
+		},
+	} {
+		for story, change := range stories {
+			all := seats(3, func(_ int, s *seat) { s.Voter, s.Presence = true, 0.9 })
+			all[1].Blocked, all[1].BlockedMs = true, lastingLink
+			all[2].DialsAll, all[2].DialsAllMs = true, lastingLink
+			change(&all[0], &all[1], &all[2])
+			if got := leadToHub(all).ID; got != want {
+				t.Errorf("%s: the lead goes to %q, want %q", story, got, want)
+			}
+		}
+	}
+}
