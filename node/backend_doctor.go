@@ -179,11 +179,14 @@ func (m backend) membersFromLeader(ctx context.Context) []apitype.NodeView {
 	return l.Items
 }
 
-// addMembers fills in the voters that lag from the leader's list of members. A machine without a ledger also takes the voters from it.
+// addMembers fills in the voters that lag or are cut off from the leader's list of members. A machine without a ledger also takes the voters from it.
 func (m backend) addMembers(n *doctor.Node, asked []apitype.NodeView) {
 	for _, v := range asked {
 		if v.BehindEntries > 0 && v.Role == string(view.RoleVoter) {
 			n.Behind = append(n.Behind, v.Name)
+		}
+		if len(v.Connects) > 0 {
+			n.Dependency = v.ConnectsText()
 		}
 	}
 	if len(asked) == 0 || m.core.Raft.HasCopy() {

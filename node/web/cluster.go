@@ -53,7 +53,7 @@ func failures(s *apitype.ClusterView) (out []failure) {
 		} else if n.BehindEntries > 0 {
 			out = append(out, failure{spare >= 0, "while " + n.Name + " is not up to date"})
 		} else {
-			out = append(out, failure{spare >= 1, "if " + n.Name + " fails"})
+			out = append(out, failure{spare >= 1 && len(n.Connects) == 0, "if " + n.Name + " fails"})
 		}
 	}
 	if s.Survives > 0 && len(voters) > 0 {

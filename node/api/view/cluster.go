@@ -22,7 +22,9 @@ func (v *View) ClusterView() apitype.ClusterView {
 	for _, n := range v.Nodes.Members() {
 		out.Nodes = append(out.Nodes, v.NodeView(n))
 	}
-	out.Survives = max(v.voters.spare(), 0)
+	if v.dependency() == "" {
+		out.Survives = max(v.voters.spare(), 0)
+	}
 	for _, m := range v.members {
 		if m.Role != RoleWorker {
 			out.Copies++
@@ -133,13 +135,13 @@ func (v *View) health(machines, copies int) (health, sentence string) {
 	case e.waits():
 		return apitype.Degraded, e.sentence(v.State)
 	case len(e.away) > 0:
-		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "further failure"))
+		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), v.tolerance("further failure"))
 	case len(e.behind) > 0:
-		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), survives(e.spare(), "failure"))
+		return apitype.Degraded, fmt.Sprintf("%d voters, %s: %s", e.voters, v.awayVoters(), v.tolerance("failure"))
 	case e.voters == 2:
 		return apitype.Degraded, "2 voters: survives no failure"
 	}
-	return apitype.Healthy, fmt.Sprintf("%d voters: %s", e.voters, survives(e.spare(), "failure"))
+	return apitype.Healthy, fmt.Sprintf("%d voters: %s", e.voters, v.tolerance("failure"))
 }
 
 // awayVoters says which voters are silent, which have a disk that cannot store anything, and which are not up to date.

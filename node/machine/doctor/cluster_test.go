@@ -57,3 +57,11 @@ func TestSlowRoundTripIsNamed(t *testing.T) {
 		t.Errorf("got %+v, want no firewall to be blamed", got)
 	}
 }
+
+func TestQuorumNamesTheMachineInTheMiddle(t *testing.T) {
+	f := well()
+	f.Node.Dependency = apitype.NodeView{Name: "nas", Connects: []string{"mini-1", "pc-win"}}.ConnectsText()
+	if got := quorum(f); got.Level != apitype.LevelWarn || !strings.Contains(got.Text, "depends on nas") {
+		t.Errorf("got %+v, want a warning that names nas", got)
+	}
+}

@@ -91,6 +91,8 @@ type Node struct {
 	Behind  []string // the names of the voters that are not up to date
 	Members int      // number of machines in the cluster
 	Leader  bool
+	// Dependency says on which machine the cluster depends because two voters cannot reach each other. It is "" if there is none.
+	Dependency string
 	// OnlyVoter names the machine that a user has chosen to hold the only vote.
 	OnlyVoter string
 	// Standstill and StandstillFix are set if the cluster has lately waited for other voters, and this machine could hold the only vote.
