@@ -80,7 +80,7 @@ func (m backend) Members() (out []view.Member) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		e := view.Member{ID: id, Name: m.net.Name(id), Role: roles[id], Behind: behind[id], Incoming: m.net.Incoming(id), CutOffFrom: m.net.CutOffFrom(id)}
+		e := view.Member{ID: id, Name: m.net.Name(id), Role: roles[id], Behind: behind[id], Incoming: m.net.Incoming(id), CutOffFrom: m.net.CutOffFrom(id), VPN: m.net.VPN(id)}
 		switch {
 		case !m.net.Joined():
 		case id == m.identity.NodeID:

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
@@ -22,14 +24,26 @@ func (m backend) Connect(ctx context.Context, b apitype.ConnectBody) (*apitype.C
 	if err != nil {
 		return nil, err
 	}
-	id, err := m.net.Gossip.Try(ctx, addr)
+	view, err := m.net.Connect(ctx, addr)
+	if errors.Is(err, network.ErrVPNNotSaved) {
+		return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("a member answers at %s, but %v.", addr, err), "Check this machine's disk: "+paste.Command("lanjobs doctor"))
+	}
 	if err != nil {
 		return nil, notConnected(m.identity.Cluster.Name, addr, err)
 	}
-	if id == m.identity.NodeID {
+	if view.Node == m.identity.NodeID {
 		return nil, task.NewProblem(task.ErrConflict, addr+" is this machine's own address.", "Name another member of the cluster.")
 	}
-	return &apitype.ConnectView{Node: id, Address: addr}, nil
+	return view, nil
+}
+
+// vpnAdvice returns advice about this machine's VPN if it has lost its cluster, and otherwise "".
+func (inst *instance) vpnAdvice() string {
+	const searchTime = 5 * time.Second // a node that starts or wakes reaches nobody at first
+	if inst.leader() != "" || inst.core.exclusion() != nil || inst.core.listened() < searchTime {
+		return ""
+	}
+	return inst.net.VPNAdvice()
 }
 
 // notConnected explains why no member was found at an address. Only a machine that has answered is a conflict.

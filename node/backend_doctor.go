@@ -75,6 +75,7 @@ func (m backend) Doctor(ctx context.Context, q *transport.DoctorRequest) *apityp
 		m.addMembers(f.Node, fromLeader)
 		f.Node.Peers = m.peers.CheckAll(ctx, fromLeader, q)
 		f.Node.Blocked = m.net.Blocked()
+		f.Node.VPNAdvice = m.vpnAdvice()
 		peers.BelieveTests(f.Node)
 	}
 	f.Failed = reading.Process.Failures()

@@ -84,6 +84,7 @@ func (c *Core) ping(_ context.Context, from task.NodeID, _ *transport.PingReques
 	r.LastIndex, r.Applied, r.Term = c.Raft.Progress()
 	r.Sleep = c.parts.Sleeping.Table.OwnSleep(from)
 	r.Frozen = c.stalls.Frozen()
+	r.Travels = c.travels()
 	r.Write = task.MillisOf(c.parts.Disk.WriteTime())
 	return r, nil
 }

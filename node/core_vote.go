@@ -123,6 +123,9 @@ func (c *Core) dials(from, to task.NodeID) bool {
 	return c.parts.Dials(from, to)
 }
 
+// travels reports whether this machine has left its LAN, and has worked through a VPN for a while.
+func (c *Core) travels() bool { return c.parts.Travels != nil && c.parts.Travels() }
+
 // alone reports whether the cluster has no other member.
 func (c *Core) alone() (alone bool) {
 	c.Ledger.Read(func(s *fsm.State) { alone = len(s.Nodes.Members()) <= 1 })

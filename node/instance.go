@@ -182,7 +182,7 @@ func (inst *instance) openNetwork() (err error) {
 		return err
 	}
 	inst.generations = inst.newGenerationTracker()
-	cfg := network.Config{Self: inst.identity, Listen: listen, DataDir: inst.cfg.DataDir, Version: inst.cfg.Version, Seeds: inst.settings.Seeds,
+	cfg := network.Config{Self: inst.identity, Listen: listen, DataDir: inst.cfg.DataDir, Version: inst.cfg.Version, Seeds: inst.settings.Seeds, VPN: inst.settings.VPN,
 		System: network.ThisSystem(), Store: inst.store, Book: inst.store.Book(),
 		Clock: inst.cfg.Clock, Log: inst.cfg.Log, About: inst.info, Out: inst.status.Excluded, Refused: inst.refused, OtherGeneration: inst.generations.Record,
 		Authority: backend{inst}.authority}
@@ -353,6 +353,9 @@ func (inst *instance) notices() []string {
 	}
 	if text := inst.core.splits.notice(); text != "" {
 		out = append(out, text)
+	}
+	if advice := inst.vpnAdvice(); advice != "" {
+		out = append(out, "This machine has a VPN, and reaches no other machine. "+advice)
 	}
 	if text := inst.darkWakeNotice(); text != "" {
 		out = append(out, text)

@@ -25,7 +25,7 @@ func (inst *instance) openFiles() (err error) {
 		inst.onClose(func() error { return datadir.Files.Remove(store.Dir) })
 	}
 	cfg := transfer.Config{Self: inst.identity.NodeID, Store: store, Clock: inst.cfg.Clock, Log: inst.cfg.Log,
-		Caller: inst.net.Caller, Dial: inst.net.DialFiles, Others: inst.net.Others, Answering: inst.net.Answering, Name: inst.net.Name,
+		Caller: inst.net.Caller, Dial: inst.net.DialFiles, Others: inst.net.Others, Answering: inst.net.Answering, Name: inst.net.Name, HasLeft: inst.net.HasLeft,
 		Leader: func(ctx context.Context, method transport.Method, request, reply any) error {
 			if core := inst.built.Load(); core != nil {
 				return core.control.Do(ctx, method, request, reply)

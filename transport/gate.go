@@ -39,3 +39,9 @@ func (l *link) dialledAt() netip.AddrPort {
 	}
 	return netip.AddrPortFrom(local.Addr().Unmap().WithZone(""), local.Port())
 }
+
+// remoteIP returns the address from which the peer has dialled.
+func (l *link) remoteIP() netip.Addr {
+	remote, _ := netip.ParseAddrPort(l.RemoteAddr().String()) // the zero value is no address
+	return remote.Addr().Unmap()
+}

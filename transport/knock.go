@@ -3,7 +3,6 @@ package transport
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"syscall"
 
@@ -14,13 +13,11 @@ import (
 // machine, or take seconds to fail.
 func (d *Dialer) Knock(ctx context.Context, id task.NodeID, host string) error {
 	ctx = Urgent(ctx) // an election waits for the answer
-	addrs := d.Book.Lookup(id)
+	addrs := d.currentAddrs(id)
 	if near := slices.DeleteFunc(slices.Clone(addrs), func(addr string) bool { return Host(addr) != host }); len(near) > 0 {
 		addrs = near
 	}
-	conn, _, err := DialFirst(ctx, d.Clock, addrs, func(ctx context.Context, addr string) (net.Conn, error) {
-		return d.dialOne(ctx, addr, id, ALPNRPC)
-	})
+	conn, _, err := d.dialEach(ctx, id, ALPNRPC, addrs)
 	if err == nil {
 		_ = conn.Close() // the node has answered, whatever Close says
 	}

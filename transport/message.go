@@ -337,4 +337,5 @@ type PingReply struct {
 	Write                    task.Millis `codec:",omitempty"` // how long a write of its Raft log usually takes
 	Sleep                    SleepCount  `codec:",omitempty"` // set if the member counts as asleep, and answers in a dark wake
 	Frozen                   bool        `codec:",omitempty"` // as in PollRequest
+	Travels                  bool        `codec:",omitempty"` // the member has left its LAN, and has worked through a VPN for a while
 }

@@ -43,9 +43,11 @@ type MuxConfig struct {
 	Trust    *Trust
 	Names    HostNames // optional
 	Gate     Gate      // optional
-	Limits   MuxLimits
-	Clock    task.Clock
-	Log      *slog.Logger
+	// Called is optional. It gets each member that has opened a connection of the relay, with the addresses of both ends.
+	Called func(from task.NodeID, remote, local netip.Addr)
+	Limits MuxLimits
+	Clock  task.Clock
+	Log    *slog.Logger
 }
 
 // Mux serves all protocols of a node on one TCP port. It performs the TLS 1.3 handshake and routes each connection by its ALPN protocol. It
@@ -188,6 +190,9 @@ func (m *Mux) handshake(ctx context.Context, l *link, source string) (*ConnQueue
 		if err := m.Gate.Admit(l.node, state.NegotiatedProtocol, l.dialledAt()); err != nil {
 			return nil, nil, err
 		}
+	}
+	if err == nil && state.NegotiatedProtocol == ALPNRelay && m.Called != nil {
+		m.Called(l.node, l.remoteIP(), l.dialledAt().Addr())
 	}
 	if err == nil && (to == nil || to.closed.Err() != nil) {
 		err = ErrNotRunning

@@ -41,7 +41,7 @@ func (pc *computer) openNetwork(parts *node.Parts) (serve func(context.Context))
 	parts.Info = pc.describe(parts.Info())
 	var core atomic.Pointer[node.Core]
 	cfg := network.Config{Self: pc.identity, Listen: netip.AddrPortFrom(netip.IPv4Unspecified(), transport.DefaultPort), DataDir: pc.c.t.TempDir(),
-		Seeds: pc.seeds, System: wire{pc, power}.system(), Store: &pc.store, Book: &pc.store, Clock: pc.clock, Log: parts.Log, About: parts.Info,
+		Seeds: pc.seeds, VPN: pc.store.vpn, System: wire{pc, power}.system(), Store: &pc.store, Book: &pc.store, Clock: pc.clock, Log: parts.Log, About: parts.Info,
 		Authority: func() []byte { return nil }, Out: func() bool { return false }, Refused: func(*transport.Refusal) {}}
 	node.AskCore(&cfg, core.Load)
 	n, err := network.Open(cfg)
@@ -99,6 +99,14 @@ type networkStore struct {
 	mu       sync.Mutex
 	peers    map[task.NodeID]discovery.Peer
 	sleepers sleepers.Saved
+	vpn      netip.Prefix
+}
+
+func (s *networkStore) SetVPN(vpn netip.Prefix) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.vpn = vpn
+	return nil
 }
 
 func (s *networkStore) NextSession() (uint64, error) { return s.sessions.Add(1), nil }

@@ -51,6 +51,8 @@ type Config struct {
 	Busy func() bool
 	// Seeds returns the addresses or host names, with ports, to try while no node in the address book responds.
 	Seeds func() []string
+	// VPN is this machine's address and network in the VPN that its user has chosen. It is invalid if there is none.
+	VPN netip.Prefix
 	// Gone, if not nil, reports whether a node was removed from the cluster. Gossip does not dial such a node and deletes its addresses.
 	Gone func(id task.NodeID) bool
 	// Announce returns the answer for machines that search for a cluster; Gossip adds the port. If it is nil or has no CA, no answer is

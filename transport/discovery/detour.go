@@ -42,9 +42,13 @@ func (g *Gossip) dialStream(ctx context.Context, a memberlist.Address) (net.Conn
 	return g.Streams.DialAddr(ctx, a.Addr)
 }
 
-// joinByDetour joins gossip through a member to which a detour leads, and reports whether that has worked.
+// joinByDetour joins gossip through a member to which a detour or a VPN leads, and reports whether that has worked.
 func (s *gossipSession) joinByDetour(id task.NodeID, addrs []string) bool {
-	if d := s.gossip.Detours; d == nil || len(addrs) == 0 || id == s.gossip.Self || !d.HasDetour(id) {
+	g := s.gossip
+	if g.Detours == nil || len(addrs) == 0 || id == g.Self {
+		return false
+	}
+	if !g.Detours.HasDetour(id) && g.Tunnels.InUse(id) == "" {
 		return false
 	}
 	n, _ := s.list.Join([]string{string(id) + "/" + addrs[0]}) // memberlist passes the part before the slash to dialStream

@@ -31,4 +31,17 @@
 // A datagram does not prove who sent it. So gossip accepts a machine (gate.go), and the address book a new address, only after a TLS
 // handshake. keyring.go encrypts the datagrams, because memberlist's own decryption panics on some input. Gossip streams use TLS and need
 // no gossip key, so machines with different keys still find each other.
+//
+// # VPNs
+//
+// A VPN may be metered or an employer's, so it is only a fallback, and only for a machine whose user has chosen it (tunnels.go). Each node
+// announces its VPN addresses in a field of their own. That sends nothing into a VPN.
+//
+//   - Only the machine that has chosen a VPN opens a path through it. It does so when a member's announced addresses have failed and it
+//     seems to have left the LAN, and only to addresses whose route leaves by that VPN.
+//   - A member uses a path only after it was called through it. So a machine with another VPN, whose routes may cover the same addresses,
+//     sends nothing there.
+//   - A path is used only while its route leaves by the VPN. It ends when the announced addresses answer again (node/members/network).
+//
+// A VPN through which members are reached anyway, such as one that ends on a router, is an ordinary address (rank.go).
 package discovery

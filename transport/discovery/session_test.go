@@ -11,6 +11,8 @@ func TestMetadataAlwaysFitsItsLimit(t *testing.T) {
 	m := nodeMeta{
 		About: About{Name: strings.Repeat("ü", 100), Version: strings.Repeat("v", 100), Level: 65535, Voter: true, Votes: true, Generation: 7<<32 | 9},
 		Addrs: []netip.AddrPort{long, long, long, long, long, long},
+
+		Tunnels: []netip.AddrPort{long, long, long}, VPN: true,
 	}
 	b := m.encode()
 	if len(b) > maxMeta {

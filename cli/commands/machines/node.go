@@ -86,6 +86,17 @@ func nodeRow(c *command.Call, n *apitype.NodeView) []any {
 		n.Slots, n.Arch, n.Version, n.ID, cmp.Or(strings.Join(n.Addresses, ","), "-"), labels, speed, noteText(withStopNote(c, *n), c.Clock.Wall())}
 }
 
+// vpnText says whether a machine works through a VPN. It is empty if its user has chosen none.
+func vpnText(use apitype.VPNUse) string {
+	switch use {
+	case apitype.VPNAllowed:
+		return "used whenever nothing else connects the machine"
+	case apitype.VPNInUse:
+		return "in use, because nothing else connects the machine"
+	}
+	return ""
+}
+
 // stateWord returns the state of a machine. A script gets the word of the JSON, which is "silent" for a stopped machine too.
 func stateWord(c *command.Call, n *apitype.NodeView) string {
 	if c.Screen.OutTTY {
@@ -157,6 +168,7 @@ func nodeAnswer(c *command.Call, n *apitype.NodeView) screen.Answer {
 		a.Fact("variable", task.VarLabel+kv.Name+"="+kv.Value)
 	}
 	a.Fact("addresses", strings.Join(n.Addresses, ", "))
+	a.Fact("vpn", vpnText(n.VPN))
 	a.Fact("seat", seatText(n))
 	a.Fact("awake", awakeText(n))
 	if n.Wake != nil {

@@ -7,6 +7,7 @@ import (
 	"lanjobs/node/leader"
 	"lanjobs/node/leader/plan"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 )
 
 // Ledger is this member's copy of the replicated state.
@@ -52,6 +53,7 @@ type Member struct {
 	Disk      task.DiskTrouble
 	Incoming  string // see apitype.NodeView
 	Behind    uint64 // how many log entries the machine lacks, if it lags; only the leader knows
+	VPN       apitype.VPNUse
 	// CutOffFrom has the running members that the machine reaches only through a third one.
 	CutOffFrom []task.NodeID
 	// MayWorkAlone is true if the machine may vote and is no laptop. It is set only for this member, while it knows no leader.

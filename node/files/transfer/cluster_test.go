@@ -41,6 +41,7 @@ type lan struct {
 
 	mu        sync.Mutex
 	away      map[task.NodeID]string
+	traveller task.NodeID // the others reach it through a VPN
 	inputs    transport.FileInputsReply
 	recorded  func(*transport.ResultsRequest)
 	fenced    bool
@@ -110,6 +111,7 @@ func (l *lan) add(id task.NodeID) {
 	var err error
 	m.Service, err = Open(Config{Self: id, Store: filestore.Config{Dir: m.dir, Space: space}, Rate: rate, Clock: memnet.NewClock().Seed(0, id), Log: slog.New(slog.DiscardHandler),
 		Caller: countedCaller{l, id}, Others: others, Answering: answering, Name: func(id task.NodeID) string { return string(id) },
+		HasLeft: func(other task.NodeID) bool { return other == l.traveller },
 		Leader: func(ctx context.Context, method transport.Method, request, reply any) error {
 			if method == transport.MethodFind {
 				return l.net.Caller(id).Call(ctx, l.leader, method, request, reply)

@@ -60,6 +60,7 @@
 //
 //   - A slot stays taken while results are copied. Otherwise a fast machine on slow Wi-Fi would pile up results that have one copy.
 //     The exception is the home of a job, if it must stay awake anyway (Attempts.mayCopyLater).
+//   - No task waits for a copy to a machine that has left the LAN. If there is no other machine, the copier makes that copy later.
 //   - A machine without room gives the shard back, after a short wait if room is likely to come. Only that machine knows what it has, and
 //     how much cache it can drop.
 //   - The send buffer follows the speed of the connection (transport/pace.go). A fixed small one would be too large for several transfers

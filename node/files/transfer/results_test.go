@@ -185,3 +185,22 @@ func TestOnlyLargeResultsOnTheAnchorDoNotWaitForASlowCopy(t *testing.T) {
 		}
 	})
 }
+
+func TestNoTaskWaitsForACopyThroughAVPN(t *testing.T) {
+	for machines, want := range map[string]struct{ atOnce, later []task.NodeID }{
+		"abc": {atOnce: []task.NodeID{"a", "c"}, later: []task.NodeID{"a", "c"}},
+		"ab":  {atOnce: []task.NodeID{"a"}, later: []task.NodeID{"a", "b"}},
+	} {
+		onLAN(t, machines, func(t *testing.T, l *lan) {
+			l.traveller = "b"
+			go l.machines["a"].Run(t.Context())
+			if copies, err := l.save(); err != nil || !slices.Equal(copies, want.atOnce) {
+				t.Errorf("%s: the result was recorded with copies on %v (%v), want %v", machines, copies, err, want.atOnce)
+			}
+			time.Sleep(2 * time.Minute)
+			if copies := l.copies(); !slices.Equal(copies, want.later) {
+				t.Errorf("%s: later the copies are on %v, want %v", machines, copies, want.later)
+			}
+		})
+	}
+}

@@ -112,6 +112,9 @@ func silenceFix(f *Facts, silent []Peer) string {
 		wake = append(wake, "Wake "+roster.AndList(names)+", or start lanjobs there; "+otherSide)
 	}
 	fix := firstFew(slices.Concat(wake, ports, removals), " · ")
+	if n.VPNAdvice != "" {
+		fix += " · " + n.VPNAdvice
+	}
 	mayBeThisMac := f.OS == "darwin" && slices.ContainsFunc(silent, Peer.mayBeKeptAway)
 	if mayBeThisMac && !n.Blocked { // otherwise localNetwork gives the advice
 		fix += macsMayBlock([]string{n.Name})

@@ -169,3 +169,14 @@ func TestALeaderBehindANewFirewall(t *testing.T) {
 		t.Errorf("it does not vote: %+v", got)
 	}
 }
+
+func TestAdviceAboutAVPNComesAfterWaking(t *testing.T) {
+	f := well()
+	switchOff(f, 0)
+	switchOff(f, 1)
+	f.Node.Leader = false
+	f.Node.VPNAdvice = "Check the VPN"
+	if fix := network(f).Fix; !strings.HasPrefix(fix, "Wake ") || !strings.Contains(fix, f.Node.VPNAdvice) {
+		t.Errorf("got %q, want the advice to wake the others, and then that about the VPN", fix)
+	}
+}

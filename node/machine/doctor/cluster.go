@@ -196,7 +196,11 @@ func (p Peer) isSlow() bool { return p.RoundTrip > roundTripWarn }
 
 // slowness describes the round trip to a peer.
 func (p Peer) slowness() string {
-	return fmt.Sprintf("%s takes %d ms", p.Name, p.RoundTrip.Milliseconds())
+	text := fmt.Sprintf("%s takes %d ms", p.Name, p.RoundTrip.Milliseconds())
+	if p.ThroughVPN {
+		text += " through a VPN"
+	}
+	return text
 }
 
 func network(f *Facts) apitype.Finding {

@@ -99,6 +99,8 @@ type Node struct {
 	Standstill, StandstillFix string
 	// LeaderFailed is true if the leader has not answered the doctor's request. Its heartbeats may still arrive on an old connection.
 	LeaderFailed bool
+	// VPNAdvice is set if this machine has a VPN, and has lost its cluster.
+	VPNAdvice string
 	// Unplugged is true if none of the announced addresses is connected to a network.
 	Unplugged bool
 
@@ -138,10 +140,11 @@ type Peer struct {
 	Leads      bool // this node takes it for the leader
 	WasBlocked bool // it accepted no incoming connections when it last answered
 
-	Disk    task.DiskTrouble
-	Port    int  // the peer's cluster port, if it is known
-	Blocked bool // the peer accepts no incoming connections, and is reached by a detour
-	Detour  bool // the peer has reached this machine by a detour
+	Disk       task.DiskTrouble
+	Port       int  // the peer's cluster port, if it is known
+	Blocked    bool // the peer accepts no incoming connections, and is reached by a detour
+	Detour     bool // the peer has reached this machine by a detour
+	ThroughVPN bool // one of the two machines has left the LAN
 	// RoundTrip is the median time of some calls on an open connection, or 0 if it was not measured.
 	RoundTrip time.Duration
 	// Ahead is how far the peer's wall clock is ahead of ours. It is valid if HasClock is set.

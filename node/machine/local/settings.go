@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,6 +23,8 @@ type Settings struct {
 	Seeds  []string `json:"seeds,omitempty"`  // addresses of members at the time of joining
 	Rules  Rules    `json:"rules,omitzero"`
 	Begin  Begin    `json:"begin,omitzero"`
+	// VPN is this machine's address in the VPN that its user has chosen with lanjobs join. It is invalid if there is none.
+	VPN netip.Prefix `json:"vpn,omitzero"`
 	// Flags holds the --slots, --tempo and --listen flags of the last start, so that `lanjobs restart` can repeat them.
 	Flags []string `json:"flags,omitempty"`
 }
@@ -52,6 +55,16 @@ func (s *Store) SetSettings(v Settings) error {
 		return err
 	}
 	return s.update(bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keySettings, text) })
+}
+
+// SetVPN stores Settings.VPN.
+func (s *Store) SetVPN(vpn netip.Prefix) error {
+	settings, err := s.Settings()
+	if err != nil {
+		return err
+	}
+	settings.VPN = vpn
+	return s.SetSettings(settings)
 }
 
 // Start merges a configuration into the saved settings, saves the result and returns it. It fails if tasks cannot run as the configured

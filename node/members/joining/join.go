@@ -1,6 +1,7 @@
 package joining
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -10,6 +11,7 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/machine/local"
+	"lanjobs/node/members/network"
 	"lanjobs/task"
 	"lanjobs/transport"
 	"lanjobs/transport/discovery"
@@ -59,6 +61,7 @@ type joiner struct {
 	cfg    local.Config
 	listen netip.AddrPort
 	worker bool
+	vpn    netip.Prefix // see local.Settings
 	self   *identity.Identity
 	conf   join.Config
 }
@@ -79,8 +82,9 @@ func newJoiner(ctx context.Context, cfg local.Config, peer string, worker bool) 
 	if err := checkNotListed(ctx, cfg, peer); err != nil {
 		return nil, err
 	}
-	return &joiner{cfg: cfg, listen: addr, worker: worker, self: self, conf: join.Config{
-		Peer: peer, Identity: self, Net: transport.DialTCP, Addrs: local.Addresses(addr, resolvePeer(ctx, peer)...), Clock: cfg.Clock,
+	resolved := resolvePeer(ctx, peer)
+	return &joiner{cfg: cfg, listen: addr, worker: worker, vpn: vpnToward(resolved), self: self, conf: join.Config{
+		Peer: peer, Identity: self, Net: transport.DialTCP, Addrs: local.Addresses(addr, resolved...), Clock: cfg.Clock,
 		Info:     infoOf(self, cfg, worker),
 		HasRoute: func(a netip.AddrPort) bool { _, ok := discovery.LocalToward(a); return ok }}}, nil
 }
@@ -103,6 +107,15 @@ func resolvePeer(ctx context.Context, peer string) []string {
 	}
 	defer conn.Close()
 	return []string{conn.RemoteAddr().String()}
+}
+
+// vpnToward returns this machine's address in the VPN that leads to the result of resolvePeer. It is invalid if no VPN does.
+func vpnToward(resolved []string) netip.Prefix {
+	peer, err := netip.ParseAddrPort(cmp.Or(resolved...))
+	if err != nil {
+		return netip.Prefix{}
+	}
+	return network.ThisSystem().VPNToward(peer)
 }
 
 // join redeems a token, sets the old data aside and writes the new identity. Local steps that can fail come first, because the token is
@@ -141,6 +154,7 @@ func (j *joiner) settle(reply *join.Reply) (cluster string, err error) {
 		return "", err
 	}
 	s := local.Settings{Listen: j.cfg.Listen, Worker: j.worker, Rules: j.cfg.Rules.Over(rules)}
+	s.VPN = j.vpn
 	for _, m := range reply.Members {
 		s.Seeds = append(s.Seeds, m.Addrs...)
 	}

@@ -28,6 +28,8 @@ func ThisSystem() System {
 // Store holds what a Network keeps across restarts, apart from the address book.
 type Store interface {
 	Sleepers() (sleepers.Saved, error)
+	// SetVPN saves what Config.VPN should be at the next start.
+	SetVPN(netip.Prefix) error
 	// NextSession returns a number that is higher than all that it has returned before.
 	NextSession() (uint64, error)
 }

@@ -39,7 +39,8 @@
 // cluster, tries at most once a day, and changes no votes (reliever.go).
 //
 // A leader that has been unable to dial a voter for 30 s passes the lead to a voter that dials all others and is about as dependable
-// (hub.go). The new leader sees no cut, so the lead stays there however often that link comes and goes.
+// (hub.go). The new leader sees no cut, so the lead stays there however often that link comes and goes. A leader that travels, and works
+// through a VPN, passes the lead to a voter at home. It counts as a laptop meanwhile.
 //
 // # Membership changes
 //

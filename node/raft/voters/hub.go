@@ -30,6 +30,18 @@ func leadToHub(seats []seat) seatChange {
 	return giveLead(bestFirst(hubs))
 }
 
+// leadHome returns the change that passes the lead from a machine that travels to one at home, and to a hub if there is one. Each commit
+// and each lease would otherwise wait for the traveller's link.
+func leadHome(seats []seat) seatChange {
+	leader, mayMove := movableLeader(seats)
+	if !mayMove || !leader.Travels {
+		return seatChange{}
+	}
+	atHome := bestFirst(where(seats, seat.mayTakeLead))
+	hubs := where(atHome, func(s seat) bool { return s.DialsAll })
+	return cmp.Or(giveLead(hubs), giveLead(atHome))
+}
+
 // movableLeader returns this machine. mayMove is false if a user has chosen a holder of the only vote, who would get the lead back.
 func movableLeader(seats []seat) (leader seat, mayMove bool) {
 	self := slices.IndexFunc(seats, func(s seat) bool { return s.Self })
@@ -41,7 +53,7 @@ func movableLeader(seats []seat) (leader seat, mayMove bool) {
 
 // mayTakeLead reports whether a voter would keep the lead if it got it.
 func (s seat) mayTakeLead() bool {
-	isLeaving := s.Draining || s.Asleep || s.WasFrozen
+	isLeaving := s.Draining || s.Asleep || s.WasFrozen || s.Travels
 	isUnwanted := !s.Eligible || s.Seat == fsm.NodeDemote
 	return !s.Blocked && !isLeaving && !isUnwanted
 }

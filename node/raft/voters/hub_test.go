@@ -26,6 +26,7 @@ func TestLeadGoesOnlyToADependableHub(t *testing.T) {
 			"the hub is drained":       func(_, _, c *seat) { c.Draining = true },
 			"the hub was frozen":       func(_, _, c *seat) { c.WasFrozen = true },
 			"the hub is demoted":       func(_, _, c *seat) { c.Seat = fsm.NodeDemote },
+			"the hub travels":          func(_, _, c *seat) { c.Travels = true },
 			"the hub lags":             func(_, _, c *seat) { c.CaughtUp = false },
 			"the leader is promoted":   func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
 			"the leader holds --only":  func(a, _, _ *seat) { a.Only = true },
@@ -37,6 +38,33 @@ func TestLeadGoesOnlyToADependableHub(t *testing.T) {
 			all[2].DialsAll, all[2].DialsAllMs = true, lastingLink
 			change(&all[0], &all[1], &all[2])
 			if got := leadToHub(all).ID; got != want {
+				t.Errorf("%s: the lead goes to %q, want %q", story, got, want)
+			}
+		}
+	}
+}
+
+func TestTravellerPassesTheLeadHome(t *testing.T) {
+	for want, stories := range map[task.NodeID]map[string]func(leader, b, c *seat){
+		"b": {
+			"all is well":               func(_, _, _ *seat) {},
+			"the traveller is promoted": func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
+		},
+		"c": {
+			"b travels too":   func(_, b, _ *seat) { b.Travels = true },
+			"b is a laptop":   func(_, b, _ *seat) { b.Laptop = true },
+			"only c is a hub": func(_, _, c *seat) { c.DialsAll = true },
+		},
+		"": {
+			"the leader is at home":   func(a, _, _ *seat) { a.Travels = false },
+			"the leader holds --only": func(a, _, _ *seat) { a.Only = true },
+			"all travel":              func(_, b, c *seat) { b.Travels, c.Travels = true, true },
+		},
+	} {
+		for story, change := range stories {
+			all := seats(3, func(i int, s *seat) { s.Voter, s.Travels = true, i == 0 })
+			change(&all[0], &all[1], &all[2])
+			if got := leadHome(all).ID; got != want {
 				t.Errorf("%s: the lead goes to %q, want %q", story, got, want)
 			}
 		}

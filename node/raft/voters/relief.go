@@ -66,7 +66,7 @@ func relief(seats []seat) task.NodeID {
 
 // asDependableAs reports whether a machine is as likely to stay as the leader. A user who has promoted only the leader trusts it more.
 func (s seat) asDependableAs(leader seat) bool {
-	mayLeave := s.Unsteady || s.Draining || s.Asleep || s.WasFrozen
+	mayLeave := s.Unsteady || s.Draining || s.Asleep || s.WasFrozen || s.Travels
 	trusted := leader.Seat != fsm.NodePromote || s.Seat == fsm.NodePromote
 	present := !s.JustReturned && s.Presence >= leader.Presence-presenceSlack
 	return !mayLeave && trusted && present

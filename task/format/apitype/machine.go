@@ -107,6 +107,8 @@ type ConnectBody struct {
 type ConnectView struct {
 	Node    task.NodeID `json:"node"`    // the member that has answered
 	Address string      `json:"address"` // HOST:PORT
+	// VPN is "allowed" if the member has answered through a VPN, and "withdrawn" if this machine no longer uses one.
+	VPN VPNUse `json:"vpn,omitempty"`
 }
 
 // StopBody is the body of POST /v1/process/stop.

@@ -84,6 +84,7 @@ func (t *Tester) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 		}
 	}
 	peer.WasBlocked = t.Net.Incoming(id) == apitype.IncomingBlocked
+	peer.ThroughVPN = t.Net.ThroughVPN(id)
 	peer.Leads = id == t.Leader()
 	peer.Sought = t.Net.Sleepers.Seeks(id)
 	switch {

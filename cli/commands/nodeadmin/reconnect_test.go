@@ -1,0 +1,27 @@
+package nodeadmin
+
+import (
+	"strings"
+	"testing"
+
+	"lanjobs/task/format/apitype"
+)
+
+func TestJoinSaysWhatItHasDoneAboutAVPN(t *testing.T) {
+	for _, c := range []struct {
+		use   apitype.VPNUse
+		level int
+		want  string
+	}{
+		{apitype.VPNAllowed, vpnLevel, "lanjobs join LAN-ADDRESS"},
+		{apitype.VPNAllowed, vpnLevel - 1, "0.13.0"},
+		{apitype.VPNWithdrawn, vpnLevel, "no longer"},
+	} {
+		if got := vpnLine(c.use, c.level); !strings.Contains(got, c.want) {
+			t.Errorf("%s at level %d: got %q, want %q in it", c.use, c.level, got, c.want)
+		}
+	}
+	if got := vpnLine("", vpnLevel); got != "" {
+		t.Errorf("without a VPN, got %q, want nothing", got)
+	}
+}
