@@ -109,6 +109,7 @@ func (r *classroom) newComputer() *computer {
 	pc.meter.open = map[*stream]bool{}
 	pc.connect = pc.openNetwork
 	pc.host.Move(r.newAddress())
+	pc.host.LimitSegments(transport.MaxSegment)
 	r.computers = append(r.computers, pc)
 	return pc
 }

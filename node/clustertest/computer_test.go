@@ -29,6 +29,7 @@ type computer struct {
 
 	isWorker bool // it has joined with --worker
 	isMac    bool
+	tunnel   *tunnel // nil if it has no VPN
 
 	net *network.Network
 }
@@ -41,7 +42,7 @@ func (pc *computer) openNetwork(parts *node.Parts) (serve func(context.Context))
 	parts.Info = pc.describe(parts.Info())
 	var core atomic.Pointer[node.Core]
 	cfg := network.Config{Self: pc.identity, Listen: netip.AddrPortFrom(netip.IPv4Unspecified(), transport.DefaultPort), DataDir: pc.c.t.TempDir(),
-		Seeds: pc.seeds, VPN: pc.store.vpn, System: wire{pc, power}.system(), Store: &pc.store, Book: &pc.store, Clock: pc.clock, Log: parts.Log, About: parts.Info,
+		Seeds: pc.seeds, VPN: pc.store.vpn, System: pc.tunnel.addTo(wire{pc, power}.system()), Store: &pc.store, Book: &pc.store, Clock: pc.clock, Log: parts.Log, About: parts.Info,
 		Authority: func() []byte { return nil }, Out: func() bool { return false }, Refused: func(*transport.Refusal) {}}
 	node.AskCore(&cfg, core.Load)
 	n, err := network.Open(cfg)

@@ -37,6 +37,9 @@ const (
 )
 
 func (s subnet) String() string {
+	if s == hotel {
+		return "in a hotel"
+	}
 	return [...]string{"on the main network", "behind the second router", "on the guest network"}[s]
 }
 
@@ -50,6 +53,7 @@ type setup struct {
 	subnet      subnet
 	firewall    memnet.Firewall
 	worker, mac bool
+	vpn         bool // it has an address in the mesh VPN
 }
 
 // activity is what a machine does.
@@ -128,6 +132,9 @@ func (h *home) newResident(s setup) *resident {
 	r.announcedLevel = s.level
 	r.takeAddress(s.subnet)
 	r.host.SetFirewall(s.firewall)
+	if s.vpn {
+		r.tunnel = newTunnel(h.net, r.id, len(h.residents)+1)
+	}
 	h.residents = append(h.residents, r)
 	return r
 }

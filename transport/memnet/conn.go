@@ -209,7 +209,7 @@ func (p *pipe) pump() {
 		p.timer.Stop()
 		p.timer = nil
 	}
-	for len(p.transit) > 0 && !p.lost && p.net.flows(p.from, p.to) {
+	for len(p.transit) > 0 && !p.lost && p.net.flows(p.from, p.to) && p.passes(p.transit[0]) {
 		c := p.transit[0]
 		if wait := time.Until(c.due); wait > 0 {
 			p.timer = time.AfterFunc(wait, func() {

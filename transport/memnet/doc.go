@@ -15,6 +15,7 @@
 //	BlackHole                 The machine disappears. Its open connections hang, and are reset at the first write after Restore.
 //	Delay                     Data arrives later, but in order.
 //	Slow                      The streams and calls of a host share a narrow link, and lost packets delay them.
+//	DropLargePackets          Large datagrams are lost, and a stream stands still at its first large packet.
 //	Work                      The CPU of a host is busy, and what is sent to the host waits.
 //	Kill                      The process dies. Its listeners close, and its peers see their connections reset.
 //	Move                      The machine gets another address. Its open connections hang without an error.

@@ -30,6 +30,7 @@ type Host struct {
 	held      []packet // datagrams that wait while the host is frozen
 	handler   transport.Handler
 	cpu       *CPU
+	segment   int                                 // the most data in a TCP packet
 	disturbed func(from task.NodeID, what string) // see OnDisturbance
 
 	ip          netip.Addr // that of addr
@@ -44,7 +45,7 @@ func (n *Network) Host(id task.NodeID) *Host {
 	defer n.mu.Unlock()
 	h := n.hosts[id]
 	if h == nil {
-		h = &Host{net: n, id: id, cpu: &CPU{}, listeners: map[string]*listener{}, flows: map[string]time.Time{}}
+		h = &Host{net: n, id: id, cpu: &CPU{}, segment: ethernetSegment, listeners: map[string]*listener{}, flows: map[string]time.Time{}}
 		n.hosts[id] = h
 	}
 	return h

@@ -25,6 +25,7 @@ type Network struct {
 	addrs    map[string]task.NodeID // the host that currently has each address
 	cut      map[link]bool
 	delay    map[link]time.Duration
+	mtu      map[link]int // the largest packet that passes; 0 for any
 	slow     map[task.NodeID]*slowLink
 	isolated map[task.NodeID]bool
 	black    map[task.NodeID]bool
@@ -43,7 +44,7 @@ func New() *Network {
 	return &Network{
 		ctx: ctx, done: done, note: func(string, ...any) {},
 		hosts: map[task.NodeID]*Host{}, addrs: map[string]task.NodeID{},
-		cut: map[link]bool{}, delay: map[link]time.Duration{}, slow: map[task.NodeID]*slowLink{},
+		cut: map[link]bool{}, mtu: map[link]int{}, delay: map[link]time.Duration{}, slow: map[task.NodeID]*slowLink{},
 		isolated: map[task.NodeID]bool{}, black: map[task.NodeID]bool{}, frozen: map[task.NodeID]bool{},
 		conns: map[*conn]struct{}{}, routers: map[netip.Prefix]netip.Addr{}}
 }

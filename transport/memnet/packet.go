@@ -110,6 +110,9 @@ func (h *Host) packetFor(peer *Host, data []byte) packet {
 
 // send delivers a datagram after the link's latency and the receiver's work. The caller holds the network's mutex.
 func (n *Network) send(pk packet, way link) {
+	if !n.passes(way, len(pk.data)+udpHeaders) {
+		return
+	}
 	peer, d := n.hosts[way.to], n.delay[way]+n.queued(way.to)
 	if d == 0 {
 		peer.deliver(pk)
