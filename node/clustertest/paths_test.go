@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -142,6 +143,21 @@ func (h *home) mustSpareVPN(when string, f func()) {
 	}
 }
 
+// mustGetNothingThroughVPN fails the test if a machine that has just fallen asleep gets a packet through the VPN while f runs.
+func (r *resident) mustGetNothingThroughVPN(f func()) {
+	h, adapter := r.home, r.tunnel.host
+	h.t.Helper()
+	h.net.Freeze(adapter.ID())
+	defer h.net.Thaw(adapter.ID())
+	time.Sleep(5 * time.Second) // the members close their connections
+	var packets atomic.Int64
+	adapter.OnDisturbance(func(task.NodeID, string) { packets.Add(1) })
+	f()
+	if got := packets.Load(); got != 0 {
+		h.t.Errorf("the sleeper %s got %d packets through the VPN, want none", r, got)
+	}
+}
+
 func aWhile() { time.Sleep(longAbsence) }
 
 func TestLaptopWorksFromAwayAndReturnsToTheLAN(t *testing.T) {
@@ -177,15 +193,7 @@ func TestTravellerSleepsUndisturbedAndIsFoundAfterRestarts(t *testing.T) {
 		aWhile()
 
 		laptop.sleep()
-		var packets atomic.Int64
-		h.net.Freeze(laptop.tunnel.host.ID())
-		time.Sleep(5 * time.Second)
-		laptop.tunnel.host.OnDisturbance(func(task.NodeID, string) { packets.Add(1) })
-		aWhile()
-		if got := packets.Load(); got != 0 {
-			t.Errorf("the sleeper got %d packets through the VPN, want none", got)
-		}
-		h.net.Thaw(laptop.tunnel.host.ID())
+		laptop.mustGetNothingThroughVPN(aWhile)
 		laptop.wake()
 		h.mustConnect(a, b, laptop)
 
@@ -193,6 +201,50 @@ func TestTravellerSleepsUndisturbedAndIsFoundAfterRestarts(t *testing.T) {
 			r.restart()
 			h.mustConnect(a, b, laptop)
 		}
+	})
+}
+
+func TestLaptopChoosesTheVPNAfterItHasLeft(t *testing.T) {
+	tier.Slow(t)
+	inHomeOfThree(t, setup{vpn: true}, func(h *home, a, b, laptop *resident) {
+		h.leave(laptop)
+		time.Sleep(10 * time.Minute)
+		if advice := laptop.net.VPNAdvice(); !strings.Contains(advice, "lanjobs join VPN-ADDRESS") {
+			t.Errorf("got the advice %q, want the command that chooses a VPN", advice)
+		}
+		laptop.chooseVPN(a)
+		h.mustConnect(a, b, laptop)
+	})
+}
+
+func TestLaptopIsCarriedInItsSleep(t *testing.T) {
+	tier.Slow(t)
+	inHomeOfThree(t, setup{vpn: true}, func(h *home, a, b, laptop *resident) {
+		laptop.chooseVPN(a)
+		laptop.nap(func() { h.leave(laptop) })
+		h.mustConnect(a, b, laptop)
+		aWhile()
+		laptop.nap(laptop.comeHome)
+		time.Sleep(25 * time.Second)
+		h.mustSpareVPN("after the return", func() {
+			h.mustAllBeOneCluster(togetherWithin)
+			aWhile()
+		})
+	})
+}
+
+func TestSleeperAtHomeGetsNoPacketFromATraveller(t *testing.T) {
+	tier.Slow(t)
+	inHomeOfThree(t, setup{vpn: true}, func(h *home, a, desktop, laptop *resident) {
+		laptop.chooseVPN(a)
+		desktop.sleep()
+		desktop.mustGetNothingThroughVPN(func() {
+			h.leave(laptop)
+			h.mustConnect(a, laptop)
+			aWhile()
+		})
+		desktop.wake()
+		h.mustConnect(a, desktop, laptop)
 	})
 }
 

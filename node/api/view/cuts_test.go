@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -15,7 +14,6 @@ import (
 // withCuts returns the view of a cluster whose machines are named by letters. Each of the cuts has two letters.
 func withCuts(voting, standbys string, cuts ...string) *View {
 	v := &View{State: fsm.New(), members: map[task.NodeID]Member{}, leader: "c"}
-	v.Cluster.ID = "home"
 	for _, name := range strings.Split(voting+standbys, "") {
 		m := Member{ID: task.NodeID(name), Role: RoleStandby}
 		if strings.Contains(voting, name) {
@@ -27,9 +25,10 @@ func withCuts(voting, standbys string, cuts ...string) *View {
 			}
 		}
 		v.members[m.ID] = m
-		info := task.NodeInfo{ID: m.ID, Name: name, Version: "1", Slots: 1, Level: fsm.Level}
+		info := task.NodeInfo{ID: m.ID, Name: name, Version: "1", Slots: 1, Voter: true, Level: fsm.Level}
 		v.ApplyEntry(v.Index+1, &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: info, Incarnation: 1}}})
 	}
+	v.Cluster.ID = "home"
 	v.voters = voters(slices.Collect(maps.Values(v.members)), "c", 0)
 	return v
 }
@@ -56,8 +55,15 @@ func TestStatusNamesTheMachineInTheMiddle(t *testing.T) {
 // Scripts begin with "lanjobs status || exit", and all machines of such a cluster work.
 func TestClusterWithACutStaysHealthy(t *testing.T) {
 	v := withCuts("abc", "", "ab")
-	v.unheard = func() map[task.NodeID]time.Duration { return nil }
 	if health, sentence := v.health(3, 3); health != apitype.Healthy || strings.Contains(sentence, "survives") {
 		t.Errorf("got %s: %s; want healthy, and no promise to survive a failure", health, sentence)
+	}
+}
+
+func TestCutFromTheLeaderIsNotBlamedOnAFirewall(t *testing.T) {
+	v := withCuts("c", "ab", "ac")
+	notices := v.blockedNotices([]apitype.NodeView{{ID: "a", Name: "a", Incoming: apitype.IncomingBlocked}})
+	if len(notices) != 1 || !strings.HasPrefix(notices[0], "a and the leader c cannot reach each other") {
+		t.Errorf("got %q, want one notice that names both machines", notices)
 	}
 }

@@ -3,6 +3,7 @@ package view
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"lanjobs/fsm"
@@ -69,10 +70,19 @@ func (v *View) blockedNotices(nodes []apitype.NodeView) (out []string) {
 	}
 	for _, n := range nodes {
 		if n.Incoming == apitype.IncomingBlocked && wantsVote(v.Nodes.Get(n.ID)) && len(out) < MaxNamed {
-			out = append(out, n.BlockedText()+" · or leave it so: "+paste.Command("lanjobs node demote %s", n.Name))
+			out = append(out, v.blockedText(n)+" · or leave it so: "+paste.Command("lanjobs node demote %s", n.Name))
 		}
 	}
 	return out
+}
+
+// blockedText says why the leader cannot dial a machine. A firewall would let the machine's own connections out.
+func (v *View) blockedText(n apitype.NodeView) string {
+	if !slices.Contains(v.members[n.ID].CutOffFrom, v.leader) {
+		return n.BlockedText()
+	}
+	return fmt.Sprintf("%[1]s and the leader %[2]s cannot reach each other: %[1]s runs jobs through a third machine, but keeps no vote. %[3]s",
+		n.Name, v.Nodes.NameOf(v.leader), apitype.CutFix)
 }
 
 // unstarted names the machines that were admitted and have not registered yet.

@@ -322,7 +322,7 @@ func quorum(f *Facts) apitype.Finding {
 		p := n.Peers[blockedLeader]
 		return bad("the leader "+p.Name+" accepts no new connection: nothing can be changed from this machine", "Open its port. "+openPort(f, p))
 	case n.Dependency != "":
-		return warn(text+", but "+n.Dependency, "Switch off client isolation in the access point, or connect both to the same network")
+		return warn(text+", but "+n.Dependency, apitype.CutFix)
 	case len(behind) > 0:
 		text += "; not up to date: " + roster.AndList(behind)
 		fix := "Connect " + roster.AndList(behind) + " by cable, or check the disk there"

@@ -36,7 +36,8 @@ func TestMemberThatIsTooOldIsNotChosenAsAVoter(t *testing.T) {
 	for _, tooOld := range []bool{false, true} {
 		clock := memnet.NewClock()
 		m := &Manager{Config: Config{Self: "a", Clock: clock, Raft: cluster, Ledger: cluster,
-			Lagging:   func() map[task.NodeID]raftnet.Lag { return nil },
+			Lagging: func() map[task.NodeID]raftnet.Lag { return nil },
+			Dials:   func(_, _ task.NodeID) bool { return true }, Travels: func() bool { return false },
 			Blocked:   func(task.NodeID) bool { return false },
 			Frozen:    func(task.NodeID) bool { return false },
 			TooOld:    func(id task.NodeID) bool { return tooOld && id == "c" },
