@@ -112,7 +112,7 @@ func (m *member) ask(ctx context.Context, verify func(chain []*x509.Certificate)
 func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certificate) error) (net.Conn, error) {
 	ctx, cancel := transport.WithTimeout(ctx, m.Clock, transport.HandshakeTimeout)
 	defer cancel()
-	reached := false
+	reached, began := false, m.Clock.Awake()
 	conn, err := transport.DialHTTP(ctx, m.Clock, func(ctx context.Context, addr string) (net.Conn, error) {
 		conn, err := m.Net(ctx, addr)
 		reached = err == nil
@@ -123,6 +123,11 @@ func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certific
 	}
 	if p, ok := errors.AsType[*task.Problem](err); ok {
 		return nil, p
+	}
+	hasStalled := reached && m.Clock.Awake()-began >= transport.HandshakeTimeout/2 // either end may be the first to give up
+	if hasStalled && !errors.Is(err, context.Canceled) {
+		return nil, task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %s: its port is open, but the connection stalls.", m.addr),
+			"That machine may be frozen or very busy, or the way to it drops large packets: check the MTU of a VPN, and jumbo frames.")
 	}
 	if !reached || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return nil, m.unreached(err)
