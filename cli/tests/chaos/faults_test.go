@@ -45,6 +45,15 @@ var chaosFaults = map[chaostest.Fault]struct {
 	chaostest.Cut:           {1, func(s *strike, c *computer) bool { return s.cut(c, c.Net.Cut) }},
 	chaostest.CutIn:         {1, func(s *strike, c *computer) bool { return s.cut(c, c.Net.Deafen) }},
 	chaostest.CutOut:        {1, func(s *strike, c *computer) bool { return s.cut(c, c.Net.Mute) }},
+	chaostest.CutPair: {2, func(s *strike, c *computer) bool {
+		defer c.Net.CutBetween(c.Member, s.victims[1].Member)()
+		return s.sleep(noticeCut + s.Hold)
+	}},
+	chaostest.LargePackets: {1, func(s *strike, c *computer) bool {
+		defer c.Net.DropLargePackets(c.Member, 1280)()
+		return s.sleep(time.Second + s.Hold)
+	}},
+	chaostest.OnlyVPN:       {1, (*strike).onlyVPN},
 	chaostest.SlowLink:      {1, (*strike).slowLink},
 	chaostest.NewAddress:    {1, func(s *strike, c *computer) bool { s.move(c, s.unusedAddress()); return s.sleep(s.Hold) }},
 	chaostest.SwapAddresses: {2, (*strike).swapAddresses},

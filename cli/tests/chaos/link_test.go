@@ -5,6 +5,7 @@ package chaos
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"lanjobs/cli/tests/chaos/chaostest"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 )
 
 // longestSlowLink is when a slow link is fixed at the latest. The other work shares the link, so no time can be demanded for the list.
@@ -28,6 +30,34 @@ func (s *strike) slowLink(c *computer) bool {
 		s.say(chaostest.CaughtUp, c.Name, s.Fault)
 	}
 	return s.over.Err() == nil
+}
+
+const (
+	// noticeCut is long enough for two machines to give up their direct connections, and to use a relay.
+	noticeCut = 4 * time.Second
+	// announceVPN is how long the members need to find their new addresses, and to announce them.
+	announceVPN = 6 * time.Second
+	// longestJourney is when a machine returns to the LAN at the latest. The other fault may keep it from using its VPN.
+	longestJourney = 20 * time.Second
+)
+
+// onlyVPN tells a machine to use a second network, and takes it out of the LAN until it does. That network is gone afterwards.
+func (s *strike) onlyVPN(c *computer) bool {
+	defer c.Net.AddVPN()()
+	hasChosen := s.within(harness.Patience, func() bool {
+		s.revive(c)
+		body := fmt.Appendf(nil, `{"address": %q}`, c.Net.VPNAddr(harness.AnyOf(s.dice, s.Others(c.Member)...)))
+		status, _ := c.Send(s.over, harness.Request{Method: "POST", Path: "connect", ContentType: "application/json", Body: body}, 10*time.Second)
+		return status == http.StatusOK
+	})
+	if !hasChosen || !s.sleep(announceVPN) {
+		return false
+	}
+	defer c.Net.LeaveLAN(c.Member)()
+	s.within(longestJourney, func() bool {
+		return slices.ContainsFunc(s.statusAt(c).Nodes, func(n apitype.NodeView) bool { return n.VPN == apitype.VPNInUse })
+	})
+	return s.sleep(s.Hold)
 }
 
 // copyHas reports whether a machine's own copy of the ledger has a job.

@@ -23,7 +23,10 @@ const (
 	Cut           Fault = "cut"
 	CutIn         Fault = "cut-incoming"
 	CutOut        Fault = "cut-outgoing"
-	SlowLink      Fault = "slow-link" // slow and lossy, while a long list is submitted
+	CutPair       Fault = "cut-pair"      // two machines reach each other only through a third
+	LargePackets  Fault = "large-packets" // the link drops packets above 1,280 bytes
+	OnlyVPN       Fault = "only-vpn"      // a machine leaves the LAN, and has a second network
+	SlowLink      Fault = "slow-link"     // slow and lossy, while a long list is submitted
 	NewAddress    Fault = "new-address"
 	SwapAddresses Fault = "swap-addresses"
 	WrongClock    Fault = "wrong-clock" // lasts until the end of its phase
@@ -40,15 +43,16 @@ const (
 
 // shuffled lists the faults that a plan has in any order.
 var shuffled = []Fault{KillNode, KillGuard, KillBoth, KillLeader, FreezeNode, FreezeGuard, FreezeMachine, PowerCut, Blackout, Cut, CutIn, CutOut,
-	SlowLink, NewAddress, SwapAddresses, WrongClock, FullDisk, HangingDisk, DamagedLog, Drain, Yield, SwapVotes, Replace}
+	CutPair, LargePackets, OnlyVPN, SlowLink, NewAddress, SwapAddresses, WrongClock, FullDisk, HangingDisk, DamagedLog, Drain, Yield, SwapVotes, Replace}
 
 // Faults lists all faults. Each run must apply each of them.
 var Faults = append(slices.Clone(shuffled), Restart, Upgrade)
 
 // notDuringUpgrade lists the faults that a node's restart for an upgrade would turn into something else. Nobody ends tasks while the guard
 // is frozen and the node is away, a node cannot start on a full disk, and a replaced machine may take the only copy of the program with it.
-// On a slow link, the program would leave no room for the list. A damaged log needs all other voters.
-var notDuringUpgrade = []Fault{FreezeGuard, FullDisk, Replace, SlowLink, DamagedLog}
+// On a slow link, the program would leave no room for the list. A damaged log needs all other voters. A node that
+// restarts cannot be told to use a VPN.
+var notDuringUpgrade = []Fault{FreezeGuard, FullDisk, Replace, SlowLink, DamagedLog, OnlyVPN}
 
 // Step is one fault of a plan. Which machine it hits also depends on which ones lead, work or have another fault by then.
 type Step struct {
@@ -87,7 +91,7 @@ func NewPlan(seed uint64) Plan {
 	for range OpenMachines {
 		p.Mixed = append(p.Mixed, step(Restart))
 	}
-	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(OpenMachines-1), step(oneOf(Cut, CutIn, CutOut)))
+	p.Mixed = slices.Insert(p.Mixed, 1+r.IntN(OpenMachines-1), step(oneOf(Cut, CutIn, CutOut, CutPair, LargePackets)))
 	for _, i := range r.Perm(len(shuffled)) {
 		if f := shuffled[i]; len(p.Upgrading) < len(shuffled)/2 && !slices.Contains(notDuringUpgrade, f) {
 			p.Upgrading = append(p.Upgrading, step(f))
