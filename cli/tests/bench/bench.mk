@@ -1,7 +1,7 @@
 # The Makefile includes this file. README.md says what each benchmark measures.
 
 ##@ Benchmarks
-.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-cpu screenshots
+.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu screenshots
 
 compare bench bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
@@ -51,6 +51,9 @@ bench-ps: build ## ps -o wide for 500 running tasks on 20 nodes (Linux)
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h
+
+bench-paths: ## two healthy machines beside a third with a bad link (as root; needs python3; 27 minutes; a part: RUN=leader or follower/cut; shorter: SCALE=0.2)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestPaths/$(RUN)' -timeout 1h
 
 bench-cpu: ## the CPU test in llvm-mca's models, beside published scores (needs llvm-mca and llvm-objdump of LLVM 22)
 	$(GO) test -C node/machine/host -vet=off -tags bench -run TestModelled
