@@ -184,6 +184,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.dropped()
 	later.containerLosses()
 	later.reportedWarnings()
+	later.survivors()
 	later.backlogs()
 	later.cancelledBy()
 	later.droppedMessages()

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// This file stores the warnings of task.Report.Warnings. The ledger does not know their kinds.
+// This file stores the warnings of task.Report.Warnings. The ledger knows no kind but task.Survivors.
 
 // These bound the reported warnings of a stage, which the weight of a job leaves out. No release has as many kinds, or so long a one.
 const (
@@ -19,6 +19,10 @@ const (
 // noteReported keeps the warnings of an attempt, however it has ended.
 func (e shardEdit) noteReported(warnings []task.Warning) {
 	for _, w := range warnings {
+		if w.Kind == task.Survivors && e.s.Nodes.allHave(task.NamedSurvivors) {
+			e.noteSurvivors(w.Name)
+			continue
+		}
 		if e.j.countReported(e.i) >= maxReportedKinds {
 			return
 		}
@@ -29,6 +33,20 @@ func (e shardEdit) noteReported(warnings []task.Warning) {
 			Reported: task.WarningKind(clip.Bytes(string(w.Kind), maxKindLength)),
 		})
 	}
+}
+
+// noteSurvivors replaces what the job knows about the survivors on the attempt's machine. programs is "" if they have all ended.
+func (e shardEdit) noteSurvivors(programs string) {
+	node := e.node().Info.ID
+	isOutdated := func(old Warning) bool { return old.Reported == task.Survivors && old.Node == node }
+	if slices.ContainsFunc(e.j.Warnings, isOutdated) {
+		e.j.Warnings = without(e.j.Warnings, isOutdated)
+	}
+	if programs == "" || e.j.countReported(e.i) >= maxReportedKinds {
+		return
+	}
+	latest := Warning{Kind: WarnReported, Stage: e.i, Node: node, Name: clip.Bytes(programs, maxReportedName), Reported: task.Survivors}
+	e.j.Warnings = append(slices.Clip(e.j.Warnings), latest)
 }
 
 func (j *Job) countReported(stage int) (count int) {

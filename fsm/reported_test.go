@@ -22,6 +22,43 @@ func (w laterWork) reportedWarnings() {
 	w.must(warning(w.lease("jreportedwarning", 0), 0, task.Warning{Kind: "any-kind", Name: "out/a.txt"}))
 }
 
+// survivors adds a job with a warning about survivors that has replaced another, and a job that has a mount point.
+func (w laterWork) survivors() {
+	inShare := stage("main", 2)
+	inShare.Workdir = "/mnt/nas/project"
+	inShare.WorkdirMounts = []task.WorkdirMount{{Machine: "nas", Point: "/mnt/nas"}}
+	w.must(submit("jsurvivors", inShare))
+	w.must(warning(w.lease("jsurvivors", 0), 0, task.Warning{Kind: task.Survivors, Name: "sh (pid 6), rsync (pid 7)"}))
+	w.must(warning(w.lease("jsurvivors", 1), 0, task.Warning{Kind: task.Survivors, Name: "rsync (pid 7)"}))
+}
+
+func TestJobKeepsTheLatestSurvivorsOfEachMachine(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), nodeAt("b", 1, Level), submit("j", stage("main", 4)))
+	report := func(node task.NodeID, shard int, programs string) {
+		granted := l.ok(0, &Grant{Node: node, Incarnation: 1, Job: "j", Shards: []int{shard}})
+		l.ok(0, warning(l.s.Leases.Get(granted[0].Fences[0]), 0, task.Warning{Kind: task.Survivors, Name: programs}))
+	}
+	on := func(node task.NodeID, programs string) Warning {
+		return Warning{Kind: WarnReported, Node: node, Reported: task.Survivors, Name: programs}
+	}
+	report("a", 0, "first")
+	report("b", 1, "other")
+	report("a", 2, "first, second")
+	l.wantWarnings("j", on("b", "other"), on("a", "first, second"))
+	report("a", 3, "")
+	l.wantWarnings("j", on("b", "other"))
+}
+
+// A replica of the release before keeps the first warning of each kind, and all replicas must agree.
+func TestSurvivorsAreAnOrdinaryWarningBelowTheirLevel(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, task.NamedSurvivors.Level-1), submit("j", stage("main", 2)))
+	l.ok(0, warning(l.s.Leases.Get(l.one("j", 0, 0)), 0, task.Warning{Kind: task.Survivors, Name: "first"}))
+	l.ok(0, warning(l.s.Leases.Get(l.one("j", 0, 1)), 0, task.Warning{Kind: task.Survivors}))
+	l.wantWarnings("j", Warning{Kind: WarnReported, Node: "a", Reported: task.Survivors, Name: "first"})
+}
+
 func TestStageKeepsTheFirstReportedWarningOfEachKind(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, nodeAt("a", 1, Level), submit("j", stage("main", 2)))

@@ -285,6 +285,7 @@ func (w *world) report() Command {
 			r.Deleted = pick(w, nil, nil, []task.DeletedFile{{Name: "state"}})
 			r.NotBegun = r.Outcome.End != task.EndExited && w.one(2)
 			r.FilesFollow = !r.NotBegun && !w.one(3)
+			r.Warnings = pick(w, nil, nil, []task.Warning{{Kind: task.Survivors, Name: "rsync (pid 7)"}}, []task.Warning{{Kind: task.Survivors}})
 		}
 		c.Ended = append(c.Ended, r)
 	}

@@ -5,7 +5,7 @@ type Phase string
 
 // The phases of an attempt.
 const (
-	PhasePreparing Phase = "preparing" // it fetches its files or its image, or waits for its setup script or a slot
+	PhasePreparing Phase = "preparing" // it fetches its files or its image, or waits for its setup script, a slot or survivors
 	PhaseRunning   Phase = "running"
 	PhaseFrozen    Phase = "frozen"
 	PhaseFinishing Phase = "finishing" // its program has ended; its files may still be on their way

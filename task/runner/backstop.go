@@ -88,6 +88,12 @@ func (b *backstop) killForGuard(a *attempt) {
 		return
 	}
 	r.mu.Lock()
+	isGuardAtWork := a.resists
+	r.mu.Unlock()
+	if isGuardAtWork && !async.Sleep(r.ctx, r.clock, killTimeout) { // only the guard's report names the survivors
+		return
+	}
+	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !a.ended {
 		r.log.Warn("guard does not answer; the node killed the task itself", "execution", a.x, "guard", l.hello.ID)

@@ -82,7 +82,9 @@
 //	disk full          output is dropped and the log says so; Start fails; running tasks keep running.
 //	disk hangs         no task starts, because the journal must have it first; running tasks are still stopped in time.
 //	power cut          ends the tasks too; only the folders of setup scripts must survive it, so nothing else is synced.
-//	unkillable process the attempt ends after 5 s with a message that names the process; the guard keeps trying to kill it.
+//	unkillable process the attempt ends after 5 s with a message that names the process; the guard keeps trying to kill it. If a stop has
+//	                   left a program of another user, the job gets a warning, and the task does not start here again while that runs
+//	                   (survivors.go).
 //
 // # What a command gets
 //

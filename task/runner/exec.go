@@ -133,3 +133,28 @@ func (r *Runner) stopOrphan(exec *attempt) {
 	exec.outcome = &task.Outcome{End: task.EndCancelled, Message: "the task has ended"}
 	exec.halt(task.StopCancel, execGrace, r.clock.Boot())
 }
+
+// removeAfterExecs has the files of a forgotten attempt removed once its execs have ended. Windows does not delete a folder that is the
+// working directory of a process. The caller holds mu.
+func (r *Runner) removeAfterExecs(target *attempt) {
+	var ends []<-chan struct{}
+	if target.hasHadExec.Load() {
+		for _, exec := range r.attempts {
+			if exec.record.Target == target.assignment.Fence && !exec.ended {
+				ends = append(ends, exec.over.Changed())
+			}
+		}
+	}
+	if len(ends) == 0 || r.closed {
+		r.cleaner.trash.Add(target.x)
+		return
+	}
+	r.wg.Go(func() {
+		for _, end := range ends {
+			if !async.Wait(r.ctx, end) {
+				return // the next Open removes the files
+			}
+		}
+		r.cleaner.trash.Add(target.x)
+	})
+}

@@ -114,6 +114,22 @@ func TestAnExecIsStoppedAfterItsTarget(t *testing.T) {
 	}
 }
 
+// Windows cannot delete the working directory of a process.
+func TestTheFolderOfATaskIsRemovedOnlyAfterItsExec(t *testing.T) {
+	tier.Medium(t)
+	b := newTestRunner(t)
+	target, _ := b.startTarget(asItIs)
+	x := b.start(task.NewExec(target.Fence(), []string{"sh", "-c", "echo began; while test -e solver.log; do sleep 0.05; done"}), far())
+	b.untilPrinted(x)
+	b.r.Stop(target, task.StopCancel, 0)
+	b.exit(target)
+	b.r.Forget(target)
+	if o := b.exit(x).Outcome; o.End != task.EndCancelled {
+		t.Errorf("got %+v, want the exec to see its folder until it is stopped", o)
+	}
+	b.until("the folder is removed", func() bool { return !exists(b.r.cfg.paths(target).Dir) })
+}
+
 func TestTheOutputOfAnExecIsNoSignOfLifeOfItsTarget(t *testing.T) {
 	tier.Medium(t)
 	b := newTestRunner(t)

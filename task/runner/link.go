@@ -146,6 +146,8 @@ func (r *Runner) handle(l *link, m *guard.Message) {
 		a.pidHeard = r.clock.Boot()
 	case guard.OpCount, guard.OpKilled, guard.OpTold, guard.OpLook, guard.OpHold, guard.OpRelease, guard.OpSteps:
 		a.answer(m)
+	case guard.OpResists:
+		a.resists = true
 	case guard.OpWatch:
 		a.logNews.Notify()
 	case guard.OpExit:

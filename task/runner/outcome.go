@@ -173,7 +173,7 @@ func (a *attempt) notStarted(err error) *task.Outcome {
 	ended, _ := errors.AsType[*workspace.Ended](err)
 	bad, _ := errors.AsType[*preflight.StartError](err)
 	switch {
-	case a.abort != nil && a.stop != "": // Stop has canceled the download of the input files, or the setup
+	case a.abort != nil && a.stop != "": // Stop has canceled the download of the input files, or a wait
 		return &task.Outcome{End: a.stop.End()}
 	case ended != nil:
 		return &ended.Outcome

@@ -30,7 +30,8 @@ func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec.WithoutDates() // a file that was only touched has not changed
 	plain.Source, plain.Home = "", task.Home{}
 	plain.Stages = task.Map(plain.Stages, func(st task.StageSpec) task.StageSpec {
-		st.Headings = nil // an earlier version has not stored them
+		st.Headings = nil      // an earlier version has not stored them
+		st.WorkdirMounts = nil // no key sets them
 		return st
 	})
 	text, err := json.Marshal(plain)

@@ -69,6 +69,22 @@ func TestCancelWaitsForTheTaskAndNotForItsJob(t *testing.T) {
 	})
 }
 
+func TestCancelWaitNamesSurvivorsAndNoOtherWarning(t *testing.T) {
+	for _, operand := range []string{"list", "list/main/1"} {
+		synctest.Test(t, func(t *testing.T) {
+			b, hasEnded := machineWithList(t)
+			view := &b.api.find("list").view
+			view.Warnings = []string{"a file was dropped", "rsync (pid 7) is left"}
+			view.SurvivorWarnings = view.Warnings[1:]
+			b.api.changeAfter(time.Minute, func() { *hasEnded = true })
+			b.expect(exit.Done, "cancel", "-q", operand, "--wait")
+			if got, want := b.err.String(), "lanjobs: warning: rsync (pid 7) is left.\n"; got != want {
+				t.Errorf("%s: got %q, want %q", operand, got, want)
+			}
+		})
+	}
+}
+
 func TestAnOlderNodeRefusesTheCancelOfATask(t *testing.T) {
 	b := newFakeMachine(t)
 	j := b.api.add(task.Spec{Name: "list", Stages: []task.StageSpec{{Name: "main", Shards: 3}}})

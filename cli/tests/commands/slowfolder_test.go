@@ -2,10 +2,12 @@ package commands
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/apitest"
@@ -59,5 +61,31 @@ func TestMachineThatDoesNotAnswerIsNamedAndAwaitedOnce(t *testing.T) {
 				t.Errorf("the command has waited %d times\n%s", s.timeouts, s.transcript())
 			}
 		})
+	}
+}
+
+func TestJobStoresTheMountPointsOfItsFolder(t *testing.T) {
+	onNAS := task.WorkdirMount{Machine: "nas", Point: "/mnt/share"}
+	for _, c := range []struct {
+		flags    string
+		level    int
+		isStored bool
+	}{
+		{"--here", task.MountedWorkdir.Level, true},
+		{"", task.MountedWorkdir.Level, true},
+		{"--here", task.MountedWorkdir.Level - 1, false},
+		{"--files work.sh", task.MountedWorkdir.Level, false},
+	} {
+		s := newSlowShare(t, 0)
+		s.api.view.Level = c.level
+		s.api.Reply(apitype.CheckPath, func(*http.Request) apitype.List[apitype.PathView] {
+			return apitype.List[apitype.PathView]{Items: []apitype.PathView{{Node: "n2", Exists: true, Modified: time.Now(), MountPoint: onNAS.Point}}}
+		})
+		if s.types("lanjobs run --detach "+c.flags+" -- sh work.sh") != exit.Done {
+			t.Fatal(s.transcript())
+		}
+		if got := s.api.jobs[0].spec.Stages[0].WorkdirMounts; slices.Contains(got, onNAS) != c.isStored {
+			t.Errorf("got the mounts %v, want %+v", got, c)
+		}
 	}
 }

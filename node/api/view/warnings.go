@@ -19,6 +19,9 @@ func (v *View) addWarnings(out *apitype.JobView, j *fsm.Job) {
 			continue
 		}
 		out.Warnings = append(out.Warnings, text)
+		if w.Reported == task.Survivors {
+			out.SurvivorWarnings = append(out.SurvivorWarnings, text)
+		}
 		if j.IsEarly(w) {
 			out.EarlyWarnings = append(out.EarlyWarnings, text)
 		}

@@ -311,6 +311,8 @@ func (s *Stage) explainLeased(sh *fsm.Shard) string {
 		return fmt.Sprintf("%s has not renewed its lease for %s: %s in %s", name, duration.Long(held.Seconds()), next, left)
 	case s.Progress != nil && strings.HasPrefix(s.Progress(sh.Fence), task.WaitingForRoom):
 		return s.Progress(sh.Fence)
+	case s.Progress != nil && strings.HasPrefix(s.Progress(sh.Fence), task.WaitingForSurvivors):
+		return s.Progress(sh.Fence)
 	case sh.Fails > 0:
 		return fmt.Sprintf("runs again after %s%s", s.Last(sh), s.attemptsUsed(sh))
 	}

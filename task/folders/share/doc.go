@@ -5,6 +5,11 @@
 //
 // An empty folder counts as not mounted unless it is on a network share, where it proves the opposite.
 //
+// # Shares of typed commands
+//
+// A mount point stays behind as an ordinary folder when its share goes away. So lanjobs run asks each machine that shares its folder for
+// the RemovableMount, and stores the answers in task.StageSpec.WorkdirMounts. Before each start, the machine checks IsUnmounted.
+//
 // # Shares in job files
 //
 // The ledger and the plan know nothing of shares. task/spec/jobfile/shares.go says all in words that they have:

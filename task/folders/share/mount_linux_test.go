@@ -25,3 +25,16 @@ func TestMountOfAFolder(t *testing.T) {
 		t.Errorf("/proc is on %q", s)
 	}
 }
+
+func TestRemovableMountAndItsLoss(t *testing.T) {
+	for dir, want := range map[string]string{"/": "", "/proc": "/proc", "/proc/self": "/proc", "/proc/no-such-folder": ""} {
+		if got := RemovableMount(dir).Point; got != want {
+			t.Errorf("%s: got the mount point %q, want %q", dir, got, want)
+		}
+	}
+	for point, want := range map[string]bool{"/proc": false, t.TempDir(): true} {
+		if got := IsUnmounted(point); got != want {
+			t.Errorf("IsUnmounted(%s) = %v, want %v", point, got, want)
+		}
+	}
+}

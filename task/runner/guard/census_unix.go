@@ -15,6 +15,8 @@ type census struct {
 	procs   []process.Info
 	mains   map[int]bool             // the first processes of the attempts that ran then
 	running map[int]task.ExecutionID // those attempts, by the same pids
+
+	survivors map[int]uint64 // those of children.survivors that still exist
 }
 
 // censuses lets attempts that end together share their listings. Otherwise a slow machine that goes to sleep would spend its last seconds
@@ -47,8 +49,11 @@ func (g *guard) censusAfter(tooOld uint64) (*census, error) {
 	defer g.mu.Unlock()
 	for pid, a := range g.children.mains {
 		c.mains[pid] = true
-		c.running[pid] = a.x
+		if !a.done.has(partProcesses) { // otherwise the first process itself is a survivor
+			c.running[pid] = a.x
+		}
 	}
+	c.survivors = g.children.pruneSurvivors(procs)
 	shared.newest = c
 	return c, nil
 }

@@ -24,6 +24,13 @@
 // After a stop, so do the programs that handle SIGTERM (grace_unix.go).
 // Shared agents such as gpg-agent may be serving other tasks, also of other guards, so the node kills them once it runs no task.
 //
+// # Survivors
+//
+// A process survives SIGKILL if it hangs in the kernel, or if it belongs to another user, as under sudo. A control group kills the second
+// kind too. The attempt ends five seconds after the kill and names its survivors. No other attempt adopts them, or any orphan that the guard
+// may not kill. After a stop, Exit.Unkillable has the survivors that descended from the command at SIGTERM, with their later children. A
+// daemon that the command had left before is not among them (survivors_unix.go).
+//
 // # Goroutines
 //
 // One goroutine starts a command and waits for its end (spawn.go). It reads the first output too; if the command outlasts that, each pipe

@@ -2,7 +2,9 @@ package guard
 
 import (
 	"fmt"
+
 	"lanjobs/task"
+	"lanjobs/task/folders/share"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/output"
 )
@@ -50,6 +52,12 @@ func (g *guard) execute(a *attempt) part {
 
 // launch starts the command of a new attempt. It returns false if the command must not or cannot start.
 func (g *guard) launch(a *attempt) bool {
+	if point := a.launch.MountPoint; point != "" && share.IsUnmounted(point) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		a.noSlot = true // the preparation of the next attempt tells the user why
+		return false
+	}
 	g.forking <- struct{}{}
 	defer func() { <-g.forking }()
 	g.journal.now(func(j *Journal) error { return j.Started(a.x, a.record) })

@@ -9,7 +9,8 @@ import (
 	"lanjobs/task/runner/process"
 )
 
-// useOf lacks the CPU time of the processes that have ended.
+// useOf lacks the CPU time of the processes that have ended. Its memory is the resident size, which omits the pages that macOS has
+// compressed. Those are most of the memory of a task that hangs.
 func useOf(ctx context.Context, procs []proc) (use process.Use) {
 	for _, p := range procs {
 		asked := &gopsutil.Process{Pid: int32(p.pid)}

@@ -61,8 +61,8 @@ func MayRun(pid int) bool {
 	return err == nil && k.Proc.P_stat != stoppedState && k.Proc.P_stat != zombieState
 }
 
-// stillRuns reports whether a listed process has not ended.
-func stillRuns(p Info) bool {
+// StillRuns reports whether a listed process has not ended.
+func StillRuns(p Info) bool {
 	k, err := unix.SysctlKinfoProc("kern.proc.pid", p.PID)
 	return err == nil && k.Proc.P_stat != zombieState && microsOf(k.Proc.P_starttime) == p.Start
 }

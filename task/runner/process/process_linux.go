@@ -132,8 +132,8 @@ func Read(pid int) (Info, bool) {
 	return readStat("/proc/"+strconv.Itoa(pid)+"/stat", make([]byte, 1024))
 }
 
-// stillRuns reports whether a listed process has neither ended nor begun to die.
-func stillRuns(p Info) bool {
+// StillRuns reports whether a listed process has neither ended nor begun to die.
+func StillRuns(p Info) bool {
 	now, exists := Read(p.PID)
 	return exists && now.Start == p.Start && !now.Dying
 }

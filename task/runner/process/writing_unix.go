@@ -19,7 +19,7 @@ func WritingOf(procs []Info, dir string) (w Writing) {
 	}
 	for _, p := range procs {
 		isHidden := w.add(p.PID, folder)
-		if isHidden && stillRuns(p) && !slices.Contains(otherHelpers, p.Name) {
+		if isHidden && StillRuns(p) && !slices.Contains(otherHelpers, p.Name) {
 			w.Unknown = "the system does not show which files the program " + p.Name + " has open"
 		}
 	}
