@@ -175,6 +175,29 @@ func TestDryRunStoresNothing(t *testing.T) {
 	}
 }
 
+func TestSubmitNamesTheSchedulesThatItsNameConcerns(t *testing.T) {
+	c := newCluster(t)
+	c.registerAt(fsm.Level)
+	for _, file := range []string{
+		"name: hello\nschedule: {every: 1h}\nrun: x\n",
+		"name: upload\nschedule: {after: hello}\nrun: x\n",
+		"name: resting\nschedule: {after: hello, paused: true}\nrun: x\n",
+	} {
+		c.ask("POST", "/v1/jobs", file).ok(nil)
+	}
+	for _, path := range []string{"/v1/jobs?dry_run=1", "/v1/jobs"} {
+		var concerned, unrelated apitype.SubmitReply
+		c.ask("POST", path, hello).ok(&concerned)
+		if !concerned.ScheduleStays || strings.Join(concerned.Followers, " ") != "upload" {
+			t.Errorf("%s: got %+v, want the schedule of the same name, and the follower upload", path, concerned)
+		}
+		c.ask("POST", path, "name: other\nrun: x\n").ok(&unrelated)
+		if unrelated.ScheduleStays || len(unrelated.Followers) > 0 {
+			t.Errorf("%s: got %+v for another name, want no schedule", path, unrelated)
+		}
+	}
+}
+
 func TestSubmitSaysThatNoMachineCanRunIt(t *testing.T) {
 	for _, x := range []struct{ name, require, want string }{
 		{"near miss", "gpu=true", "no machine can run it now: none matches require: [gpu=true] (pc-win has gpu=yes)"},

@@ -59,7 +59,7 @@ func (d *taskDetails) addTo(ctx context.Context, a *screen.Answer, job *apitype.
 	case d.call.Screen.ForPrograms():
 		return
 	case isRunning:
-		lines = slices.Concat(liveFacts(v), runningSteps(job, v))
+		lines = slices.Concat(liveFacts(v), runningSteps(job, v, runsOnWindows(ctx, d.call, v)))
 	case v.State == task.ShardFailed.String() && strings.HasPrefix(v.Last, task.Outcome{End: task.EndTimeout}.String()):
 		lines = []string{"if it needs longer: " + moreTime(job, taskRef(job, v), stageOf(job, v.Stage))}
 	default:
@@ -94,10 +94,20 @@ func liveFacts(v *apitype.ShardView) []string {
 	return facts.Head
 }
 
+// runsOnWindows reports whether the machine of a running task is known to have Windows.
+func runsOnWindows(ctx context.Context, c *command.Call, v *apitype.ShardView) bool {
+	status := c.API.Status(ctx)
+	return status != nil && slices.ContainsFunc(status.Nodes, func(n apitype.NodeView) bool { return n.Name == v.NodeName && n.OS == "windows" })
+}
+
 // runningSteps says what a person can do about a running task.
-func runningSteps(job *apitype.JobView, v *apitype.ShardView) []string {
+func runningSteps(job *apitype.JobView, v *apitype.ShardView, onWindows bool) []string {
 	ref := taskRef(job, v)
-	steps := []string{"look inside: " + paste.Command("lanjobs exec %s -- ls -l", ref) + " · stop it: " + paste.Command("lanjobs cancel %s", ref)}
+	listFiles := paste.Command("lanjobs exec %s -- ls -l", ref)
+	if onWindows {
+		listFiles = paste.Command("lanjobs exec %s -- cmd /c dir", ref)
+	}
+	steps := []string{"look inside: " + listFiles + " · stop it: " + paste.Command("lanjobs cancel %s", ref)}
 	stage := stageOf(job, v.Stage)
 	if stage.TimeoutSeconds == 0 {
 		return steps

@@ -26,11 +26,13 @@ func (s *Submitter) showSubmitted(r *apitype.SubmitReply) error {
 			return err
 		}
 	}
+	s.saySchedules(r)
 	switch note := Note(r); {
 	case r.Schedule != "":
 		s.reportSchedule(r)
 	case note != "":
 		c.Report.Note("%s", note)
+	case r.ScheduleStays && !s.FromRun: // saySchedules has given the command's one hint
 	case !c.Opt.Wait && c.Report.Calm():
 		c.Report.Note("%s was submitted. %s", r.Name, report.Typing(report.FollowNew, paste.Command("lanjobs logs %s -f", r.ID)))
 	case !c.Opt.Wait && c.Screen.ErrTTY:
@@ -91,5 +93,25 @@ func Note(r *apitype.SubmitReply) string {
 func SayDeleted(c *command.Call, reply *apitype.SubmitReply) {
 	if n := len(reply.Deleted); n > 0 {
 		c.Report.Note("lanjobs: the cluster's ledger was full, so %s had to go: %s.", wording.Count(n, "old finished job"), wording.FirstFew(task.Strings(reply.Deleted), 5, ", "))
+	}
+}
+
+// SayFollowers names the schedules that a new job will start. Its author may mean it as a trial, whose results nothing should publish.
+func SayFollowers(c *command.Call, reply *apitype.SubmitReply) {
+	if len(reply.Followers) > 0 {
+		c.Report.Note("lanjobs: note: a success of %s starts %s. A trial starts nothing if it has another name, as with --set name=trial",
+			reply.Name, wording.FirstFew(reply.Followers, 5, ", "))
+	}
+}
+
+// saySchedules says how a single job concerns the schedules of the cluster. A script that only submits the first job of a chain gets no note.
+func (s *Submitter) saySchedules(reply *apitype.SubmitReply) {
+	c := s.Call
+	if s.FromRun || reply.ScheduleStays || c.Screen.ErrTTY {
+		SayFollowers(c, reply)
+	}
+	if reply.ScheduleStays && !s.FromRun { // lanjobs run leaves the schedule of a job file out on purpose
+		c.Report.Note("lanjobs: note: this job runs once, and the schedule %s goes on unchanged; %s",
+			reply.Name, report.Typing(report.RemoveSchedule, paste.Command("lanjobs schedule rm %s", reply.Name)))
 	}
 }

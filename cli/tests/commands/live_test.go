@@ -74,6 +74,15 @@ func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
 	mustMatch(t, b.out.String(), want...)
 }
 
+func TestShowOfATaskOnWindowsAdvisesDir(t *testing.T) {
+	b := measured(t)
+	for i := range b.api.view.Nodes {
+		b.api.view.Nodes[i].OS = "windows"
+	}
+	b.expect(exit.Done, "show", "transcode/segments/9")
+	mustMatch(t, b.err.String(), `lanjobs exec j7k3q9/segments/9 -- cmd /c dir`)
+}
+
 func TestJSONHasLiveFacts(t *testing.T) {
 	for _, line := range []string{"ps nas -o json", "show transcode/segments/9 -o json"} {
 		b := measured(t)

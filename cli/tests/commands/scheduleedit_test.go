@@ -81,3 +81,43 @@ func TestAToleratedFailureBeforeABroadcastGetsANote(t *testing.T) {
 		}
 	}
 }
+
+func TestNewTimesInAnotherZoneGetANote(t *testing.T) {
+	t.Setenv("TZ", "Asia/Tokyo")
+	b := newEditMachine(t, "", `-- wc`)
+	b.write("backup.yaml", "name: backup\nschedule: {cron: '0 3 * * *', timezone: UTC}\nrun: a\n")
+	b.expect(exit.Done, "submit", "backup.yaml")
+	for _, c := range []struct {
+		flags   string
+		hasNote bool
+	}{
+		{`--schedule '0 4 * * *'`, true},
+		{`--set timeout=1h`, false},
+		{`--schedule '*/5 * * * *'`, false},
+		{`--schedule '0 5 * * *' --set schedule.timezone=Asia/Tokyo`, false},
+		{`--schedule '0 6 * * *'`, false},
+	} {
+		code := b.types("lanjobs schedule edit backup " + c.flags)
+		said := strings.Join(strings.Fields(b.err.String()), " ")
+		if code != exit.Done || strings.Contains(said, "keeps its time zone") != c.hasNote {
+			t.Errorf("%s: got exit code %d and %q, want a note: %v", c.flags, code, said, c.hasNote)
+		}
+		if c.hasNote {
+			b.wants("the note", said, "UTC, so 04:00 means 13:00")
+			b.wants("the note", said, "lanjobs schedule edit backup --set schedule.timezone=Asia/Tokyo")
+		}
+	}
+}
+
+func TestUnevenStepGetsANoteWhereverItIsTyped(t *testing.T) {
+	t.Setenv("TZ", "UTC")
+	b := newEditMachine(t, "", `-- wc`)
+	b.write("step.yaml", "name: step\nschedule: {cron: '*/45 * * * *'}\nrun: a\n")
+	for _, line := range []string{`run --name typed --schedule '*/45 * * * *' -- wc`, `schedule edit n --schedule '*/45 * * * *'`, `submit step.yaml`} {
+		code := b.types("lanjobs " + line)
+		said := strings.Join(strings.Fields(b.err.String()), " ")
+		if code != exit.Done || strings.Count(said, "Write 45m") != 1 {
+			t.Errorf("%s: got exit code %d and %q, want one note with 45m", line, code, said)
+		}
+	}
+}

@@ -98,6 +98,9 @@ func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
 		s.listHolders(l, a)
 	}
 	fix := s.fixForRivals(all)
+	if waitsForMachine && s.listWaiters(l, a) {
+		fix = "" // a priority frees no slot
+	}
 	further := 0
 	for i, r := range all {
 		if i < maxRivalRows {

@@ -173,12 +173,13 @@ type field struct {
 	top       int      // highest value that is accepted; 7 for weekdays
 	names     []string // names for the values, starting with the lowest
 	wrap      int      // 7 for weekdays, where a range can end on Sunday (fri-sun); else 0
+	unit      string   // of a duration that counts this field's values; "" for months and weekdays
 }
 
 var fields = [5]field{
-	{name: "minute", high: 59, top: 59},
-	{name: "hour", high: 23, top: 23},
-	{name: "day of month", low: 1, high: 31, top: 31},
+	{name: "minute", high: 59, top: 59, unit: "m"},
+	{name: "hour", high: 23, top: 23, unit: "h"},
+	{name: "day of month", low: 1, high: 31, top: 31, unit: "d"},
 	{name: "month", low: 1, high: 12, top: 12, names: []string{"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"}},
 	{name: "weekday", high: 6, top: 7, names: []string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}, wrap: 7},
 }
@@ -256,10 +257,19 @@ func (f *field) item(item string, say func(message, suggestion string)) uint64 {
 		if high > low {
 			suggestion += fmt.Sprintf(", or a step up to %d", high-low)
 		}
+		isInterval := body == "*" && f.unit != "" && step > high-low+1
+		if isInterval {
+			suggestion = "cron cannot repeat at that interval. " + f.intervalAdvice(step)
+		}
 		say(fmt.Sprintf("%s %q: the step is longer than its range, so only %d would match", f.name, item, low), suggestion)
 		return 0
 	}
 	return span(low, high, step)
+}
+
+// intervalAdvice names the interval that the author of */step has probably meant.
+func (f *field) intervalAdvice(step int) string {
+	return fmt.Sprintf("Write %d%s in place of the whole expression; in a job file: every: %[1]d%[2]s", step, f.unit)
 }
 
 // sign rejects special characters in a cron field that only other schedulers support.

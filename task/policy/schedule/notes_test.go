@@ -31,6 +31,12 @@ func TestNotes(t *testing.T) {
 		{"0 0 */1 * 1", nil, nil},
 		{"0 0 13 * *", nil, nil},
 		{"@weekly", nil, nil},
+		{"*/45 * * * *", nil, []string{"only 15m. Do you want an even interval? Write 45m"}},
+		{"30 */5 * * *", nil, []string{"only 4h. Do you want an even interval? Write 5h"}},
+		{"0 */6 * * *", nil, nil},
+		{"0,45 * * * *", nil, nil},
+		{"*/45 9-17 * * *", nil, nil},
+		{"*/45 * * * mon", nil, nil},
 	} {
 		spec := Default()
 		spec.Cron = tt.cron
