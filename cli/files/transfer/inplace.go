@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
@@ -38,6 +40,21 @@ func (h *History) resultOfJobAt(ctx context.Context, path string, job task.JobID
 		return ""
 	}
 	return receipt.Sum
+}
+
+// resultOfLaterJobAt is resultOfJobAt for a job with the same work that has edited the file since this job was submitted. A repeated
+// --sync line starts such a job for the items that this one has left unfinished.
+func (r *Results) resultOfLaterJobAt(ctx context.Context, path string) task.Sum {
+	receipt := r.History.ReceiptAt(path)
+	stamp, err := syncer.StampOf(path)
+	if err != nil || receipt.Pass == "" || r.Sources.submitted.IsZero() {
+		return ""
+	}
+	isLater := time.Unix(0, cmp.Or(stamp.Touched, stamp.Modified)).After(r.Sources.submitted)
+	if !isLater || receipt.Pass != r.Sources.work() {
+		return ""
+	}
+	return r.History.resultOfJobAt(ctx, path, receipt.Job)
 }
 
 // wouldPassAgain reports whether the task of a result edits the file at a path, and would get the content that the file has now, whose

@@ -107,3 +107,36 @@ func TestIsCopyOfGoesByTheDateOrTheContent(t *testing.T) {
 		}
 	}
 }
+
+// A repeated --sync line has done the photo in the job j2. Then the user retries the cancelled job j1, or starts a new one.
+func TestResultOfALaterJobWithTheSameWorkGetsASecondPass(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		submitted time.Time
+		command   string
+		wantsWarn bool
+	}{
+		{"a retry of an earlier job", time.Now().Add(-time.Hour), "mark", true},
+		{"a retry of other work", time.Now().Add(-time.Hour), "resize", false},
+		{"a job from after the delivery", time.Now().Add(time.Hour), "mark", false},
+	} {
+		w := newWaiting(t, false)
+		spec := *w.Sources.spec
+		w.Job = "j2"
+		w.Sources.spec.Stages[0].Run = "mark"
+		if err := w.receive("photo", "marked"); err != nil {
+			t.Fatal(err)
+		}
+		spec.Stages = slices.Clone(spec.Stages)
+		spec.Stages[0].Run = c.command
+		w.Results = &Results{Call: w.call, Job: "j1", Into: w.into, Force: true, History: w.History, Sources: WatchSources(w.call, &spec, w.into)}
+		w.Sources.submitted = c.submitted
+		if err := w.receive("photo", "marked twice"); err != nil {
+			t.Fatal(err)
+		}
+		hasWarned := strings.Contains(w.said.String(), "a second pass in place has changed photo")
+		if hasWarned != c.wantsWarn || c.wantsWarn && !slices.Equal(w.home.kept(), []string{"marked"}) {
+			t.Errorf("%s: said %q and kept %q, want a warning with a copy: %t", c.name, &w.said, w.home.kept(), c.wantsWarn)
+		}
+	}
+}
