@@ -31,6 +31,15 @@ func TestBroadcastFinishedWhileItsMachineWasAway(t *testing.T) {
 	l.s = reread(t, l.s)
 }
 
+// No snapshot with a success that has no fence can be read.
+func TestSuccessOfABroadcastThatNeverStartedIsRefused(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, node("a", 1), submit("j1", everywhere()))
+	if r := l.ok(0, exit("j1", 0, 0, 0, 0))[0]; r.Codes[0] != "stale_token" {
+		t.Errorf("a report without a fence gets %q, want stale_token", r.Codes)
+	}
+}
+
 func TestOtherLateSuccessesAreRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		stage task.StageSpec
