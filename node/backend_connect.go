@@ -40,10 +40,11 @@ func (m backend) Connect(ctx context.Context, b apitype.ConnectBody) (*apitype.C
 // vpnAdvice returns advice about this machine's VPN if it has lost its cluster, and otherwise "".
 func (inst *instance) vpnAdvice() string {
 	const searchTime = 5 * time.Second // a node that starts or wakes reaches nobody at first
-	if inst.leader() != "" || inst.core.exclusion() != nil || inst.core.listened() < searchTime {
+	advice := inst.net.VPNAdvice()
+	if advice == "" || inst.leader() != "" || inst.core.exclusion() != nil || inst.core.listened() < searchTime {
 		return ""
 	}
-	return inst.net.VPNAdvice()
+	return advice
 }
 
 // notConnected explains why no member was found at an address. Only a machine that has answered is a conflict.
