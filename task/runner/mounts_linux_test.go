@@ -18,7 +18,10 @@ func TestNoTaskStartsInAShareThatHasGone(t *testing.T) {
 	t.Parallel()
 	asRoot(t)
 	b := newTestRunner(t)
-	point := t.TempDir()
+	point, err := filepath.EvalSymlinks(t.TempDir()) // a node reports its mount points without links
+	if err != nil {
+		t.Fatal(err)
+	}
 	workdir := filepath.Join(point, "project")
 	makeWorkdir := func() {
 		if err := os.Mkdir(workdir, 0o755); err != nil {

@@ -9,7 +9,7 @@ import (
 
 var (
 	version string
-	mark    = "\x00the level of this lanjobs:\x0d"
+	mark    = "\x00the level of this lanjobs:\x0e"
 	fault   string // "mute" makes even the command version fail
 )
 
