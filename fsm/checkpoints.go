@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/clip"
 )
 
 // This file stores checkpoints. See "a checkpoint includes its files" in cli/tests/rules/LAWS.md.
@@ -201,4 +202,348 @@ func (j *Job) storesCheckpointing() bool {
 		}
 	}
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnsaved || w.Kind == WarnCheckpointFile })
+}
+
+// This file keeps the checkpoint before a stop's save, because a handler that crashes while it writes leaves a state that nothing can read.
+// A failure does not show whether the checkpoint is its cause. So a shard goes back only when it would otherwise fail permanently.
+
+// EarlierCheckpoint is a checkpoint that a stop's save has replaced. It needs task.EarlierCheckpoints.
+type EarlierCheckpoint struct {
+	Data    []byte
+	Output  []byte
+	Files   *task.CheckpointFiles
+	Unsaved task.Unsaved
+	InUse   bool // attempts start from it, until one fails or stores a checkpoint
+}
+
+// ResumesFrom returns the checkpoint that the shard's next attempt gets, or nil. It has the number of the last one, so that numbers only grow.
+func (sh *Shard) ResumesFrom() *task.Checkpoint {
+	x := sh.extra()
+	if x.isGoingBack() {
+		return &task.Checkpoint{Seq: x.Checkpoint.Seq, Data: x.Earlier.Data, Output: x.Earlier.Output}
+	}
+	return sh.Checkpoint()
+}
+
+// ResumesWith returns the files that belong to ResumesFrom, or nil.
+func (sh *Shard) ResumesWith() *task.CheckpointFiles {
+	x := sh.extra()
+	if x.isGoingBack() {
+		return x.Earlier.Files
+	}
+	return x.CheckpointFiles
+}
+
+func (x *Extra) isGoingBack() bool { return x.Earlier != nil && x.Earlier.InUse }
+
+// stopGoingBack makes the last checkpoint count again. The earlier one stays, because an outage may have failed all attempts alike.
+func (x *Extra) stopGoingBack() {
+	if x.isGoingBack() {
+		x.Earlier = new(*x.Earlier)
+		x.Earlier.InUse = false
+	}
+}
+
+// earlierThan returns the checkpoint to keep beside one that is about to be stored, or nil.
+func (e shardEdit) earlierThan(c *Checkpoint) *EarlierCheckpoint {
+	x := *e.sh.extra()
+	mayGoBack := e.spec.CheckpointEvery != 0 && e.spec.Retry.Attempts > 1
+	if !c.AfterStop || !mayGoBack || x.Checkpoint.Seq == 0 {
+		return nil
+	}
+	if x.Earlier != nil && !x.isProvedBy(c) {
+		x.stopGoingBack()
+		return x.Earlier
+	}
+	if c.hasContentOf(&x) {
+		return nil
+	}
+	return &EarlierCheckpoint{Data: x.Checkpoint.Data, Output: x.Checkpoint.Output, Files: x.CheckpointFiles, Unsaved: x.Unsaved}
+}
+
+// isProvedBy reports whether an attempt has resumed from the last checkpoint, and has replaced all files in which that differs from the
+// earlier one. Less proves nothing, because a program can add to its log before it reads its state.
+func (x *Extra) isProvedBy(c *Checkpoint) bool {
+	if x.isGoingBack() || x.CheckpointBy == c.Fence {
+		return false
+	}
+	before := sumsByName(filesOf(x.Earlier.Files))
+	after := sumsByName(filesOf(c.Files))
+	isUntried := func(f task.File) bool { return f.Sum != before[f.Name] && f.Sum == after[f.Name] }
+	return !slices.ContainsFunc(x.checkpointFiles(), isUntried) && !c.hasContentOf(x)
+}
+
+func sumsByName(files []task.File) map[string]task.Sum {
+	sums := make(map[string]task.Sum, len(files))
+	for _, f := range files {
+		sums[f.Name] = f.Sum
+	}
+	return sums
+}
+
+// hasContentOf reports whether the command saves what a shard's last checkpoint has.
+func (c *Checkpoint) hasContentOf(x *Extra) bool {
+	if !bytes.Equal(c.Data, x.Checkpoint.Data) || !bytes.Equal(c.Output, x.Checkpoint.Output) {
+		return false
+	}
+	if c.Files == nil || x.CheckpointFiles == nil {
+		return c.Files == x.CheckpointFiles
+	}
+	isSame := func(a, b task.File) bool { return a.Name == b.Name && a.Sum == b.Sum && a.Mode == b.Mode }
+	return slices.EqualFunc(c.Files.Files, x.CheckpointFiles.Files, isSame) && slices.Equal(c.Files.Folders, x.CheckpointFiles.Folders)
+}
+
+// mayGoBack reports whether a shard that has used up its attempts gets one more. The attempt that has failed must have started from the
+// stop's save: one that has stored it, as at a timeout, has not tried it.
+func (e shardEdit) mayGoBack(verdict task.Verdict) bool {
+	x := e.sh.extra()
+	mayBeRepeated := verdict != task.VerdictPermanent && e.spec.Retry.Attempts > 1
+	hasTriedLast := !x.isGoingBack() && x.CheckpointBy != e.sh.Fence
+	return x.Earlier != nil && mayBeRepeated && hasTriedLast
+}
+
+// goBack lets the next attempt start from the earlier checkpoint, and warns of it.
+func (e shardEdit) goBack() {
+	e.change(func(x *Extra) {
+		x.Earlier = new(*x.Earlier)
+		x.Earlier.InUse = true
+		if x.Earlier.Unsaved.Kind > x.Unsaved.Kind {
+			x.Unsaved = x.Earlier.Unsaved
+		}
+	})
+	e.noteReported([]task.Warning{{Kind: task.WentBack, Name: itoa(e.k)}})
+}
+
+// earlierFiles returns the files of the earlier checkpoint, if the shard has one.
+func (x *Extra) earlierFiles() []task.File {
+	if x.Earlier == nil {
+		return nil
+	}
+	return filesOf(x.Earlier.Files)
+}
+
+// useOfEarlier returns why machines keep earlierFiles, given the use of the last checkpoint. A spare copy must not take the room that the
+// next save needs.
+func (x *Extra) useOfEarlier(ofLast FileUse) FileUse {
+	if x.isGoingBack() {
+		return ofLast
+	}
+	return min(ofLast, UseDelivered)
+}
+
+// weight returns the approximate bytes that the checkpoint uses. It may be nil.
+func (c *EarlierCheckpoint) weight() int64 {
+	if c == nil {
+		return 0
+	}
+	return int64(len(c.Data)+len(c.Output)+len(c.Unsaved.File)) + checkpointFilesWeight(c.Files)
+}
+
+func (sh *Shard) storesEarlierCheckpoint() bool { return sh.extra().Earlier != nil }
+
+// This file marks the files of a checkpoint that their task has deleted at a stop. The worker that restores them decides whether to warn.
+
+// noteDeleted marks the files in both checkpoints from which the shard may resume.
+func (e shardEdit) noteDeleted(deleted []task.DeletedFile) {
+	if len(deleted) == 0 || e.sh.Checkpoint() == nil {
+		return
+	}
+	e.change(func(x *Extra) {
+		x.CheckpointFiles = withRevived(x.CheckpointFiles, deleted)
+		if x.Earlier != nil {
+			x.Earlier = new(*x.Earlier)
+			x.Earlier.Files = withRevived(x.Earlier.Files, deleted)
+		}
+	})
+}
+
+// withRevived returns a copy of set, which may be nil, whose Revived also has those of the deleted files that it would restore unfinished.
+func withRevived(set *task.CheckpointFiles, deleted []task.DeletedFile) *task.CheckpointFiles {
+	if set == nil {
+		return nil
+	}
+	marked := *set
+	marked.Revived = slices.Clone(set.Revived)
+	for _, file := range deleted[:min(len(deleted), task.MaxRevived)] {
+		saved := slices.IndexFunc(set.Files, func(f task.File) bool { return f.Name == file.Name })
+		if saved < 0 {
+			continue
+		}
+		isUnfinished := slices.Contains(set.Open, file.Name) || file.GrownTo > set.Files[saved].Size
+		isKnown := slices.ContainsFunc(marked.Revived, func(f task.RevivedFile) bool { return f.Name == file.Name })
+		if isUnfinished && !isKnown && len(marked.Revived) < task.MaxRevived {
+			marked.Revived = append(marked.Revived, task.RevivedFile{Name: file.Name})
+		}
+	}
+	return &marked
+}
+
+// hasValidMarks reports whether the fields Open and Revived stay within their bounds.
+func hasValidMarks(set *task.CheckpointFiles) bool {
+	isBadName := func(name string) bool { return task.BadFileName(name) != "" }
+	isBadFile := func(f task.RevivedFile) bool { return isBadName(f.Name) }
+	areFew := len(set.Open) <= len(set.Files) && len(set.Revived) <= task.MaxRevived
+	return areFew && !slices.ContainsFunc(set.Open, isBadName) && !slices.ContainsFunc(set.Revived, isBadFile)
+}
+
+// marksWeight returns the approximate bytes of the fields Open and Revived.
+func marksWeight(set *task.CheckpointFiles) (n int64) {
+	for _, name := range set.Open {
+		n += int64(len(name)) + itemSize
+	}
+	for _, f := range set.Revived {
+		n += int64(len(f.Name)) + itemSize
+	}
+	return n
+}
+
+// needsRevivedFiles reports whether the files of a checkpoint, which may be nil, need task.RevivedFiles.
+func needsRevivedFiles(set *task.CheckpointFiles) bool {
+	return set != nil && len(set.Open)+len(set.Revived) > 0
+}
+
+func (sh *Shard) storesRevivedFiles() bool { return needsRevivedFiles(sh.CheckpointFiles()) }
+
+// This file warns of work that a task believes its checkpoint has saved, although its next attempt would not get it.
+
+// noteResume records that an attempt starts from a checkpoint that has left something behind.
+func (e shardEdit) noteResume() {
+	if e.sh.extra().Unsaved.Kind == 0 || e.j.AcceptsUnsaved(e.i) {
+		return
+	}
+	e.change(func(x *Extra) { x.ResumedWithout = true })
+	e.warn(Warning{Kind: WarnUnsaved})
+}
+
+// AcceptsUnsaved reports whether a stage says, by an empty checkpoint_files, that its tasks need no files to resume.
+func (j *Job) AcceptsUnsaved(stage int) bool {
+	spec := &j.Spec.Stages[stage]
+	return spec.ChoosesCheckpointFiles() && len(spec.CheckpointFiles) == 0
+}
+
+// UnsavedShards describes the shards of a stage that WarnUnsaved is about.
+type UnsavedShards struct {
+	task.Unsaved      // of the first of them
+	First, Count int  // Count is 0 if a retry has started them all from the beginning
+	Resumed      bool // they have resumed; the shards that only could lose something are then left out
+}
+
+// UnsavedShards returns the shards of a stage whose checkpoints have left something behind.
+func (j *Job) UnsavedShards(stage int) UnsavedShards {
+	var endangered, resumed UnsavedShards
+	st := &j.Stages[stage]
+	for k := st.Len() - 1; k >= 0; k-- {
+		x := st.At(k).extra()
+		switch {
+		case x.ResumedWithout:
+			resumed = UnsavedShards{Unsaved: x.Unsaved, First: k, Count: resumed.Count + 1, Resumed: true}
+		case x.Unsaved.Kind > task.UnsavedWork && !j.AcceptsUnsaved(stage):
+			endangered = UnsavedShards{Unsaved: x.Unsaved, First: k, Count: endangered.Count + 1}
+		}
+	}
+	if resumed.Count > 0 {
+		return resumed
+	}
+	return endangered
+}
+
+// IsEarly reports whether a warning is about a loss that has not happened yet, or that grows while the job goes on.
+func (j *Job) IsEarly(w Warning) bool {
+	switch w.Kind {
+	case WarnCheckpointFile, WarnDroppedFile, WarnReplacedOutput, WarnHalfWritten, WarnNoMatch, WarnSaveFailed:
+		return true
+	case WarnUnsaved:
+		return !j.UnsavedShards(w.Stage).Resumed
+	}
+	return false
+}
+
+// NoteCheckpointFile records that a task has written into the file LANJOBS_CHECKPOINT, which saves nothing. It requires a valid lease. The
+// next checkpoint of the stage takes the warning back, because a script may use that file as its own note.
+type NoteCheckpointFile struct {
+	Ref   task.ShardRef
+	Fence task.Fence
+}
+
+// Needs returns task.Checkpointing.
+func (*NoteCheckpointFile) Needs() task.Feature { return task.Checkpointing }
+
+func (c *NoteCheckpointFile) apply(s *State) Result {
+	e, problem := s.holder(c.Ref, c.Fence, "note about the checkpoint file")
+	if problem == nil && e.sh.Checkpoint() == nil {
+		e.warn(Warning{Kind: WarnCheckpointFile})
+	}
+	return Result{Err: problem}
+}
+
+// This file warns of tasks whose checkpoint_files are not saved. The next checkpoint of the stage takes these warnings back.
+
+// These values of WarningKind need task.AutoSaving. The Name of the last three is the Detail of a task.Obstacle.
+const (
+	WarnNothingSaved WarningKind = "nothing-saved" // a task has started again without a checkpoint
+	WarnHalfWritten  WarningKind = "half-written"
+	WarnNoMatch      WarningKind = "no-match"
+	WarnSaveFailed   WarningKind = "save-failed"
+)
+
+var savingWarnings = []WarningKind{WarnNothingSaved, WarnHalfWritten, WarnNoMatch, WarnSaveFailed}
+
+var warningOfObstacle = map[task.ObstacleKind]WarningKind{
+	task.ObstacleHalfWritten: WarnHalfWritten,
+	task.ObstacleNoMatch:     WarnNoMatch,
+	task.ObstacleError:       WarnSaveFailed,
+}
+
+// IsAboutSaving reports whether a warning says that checkpoint_files are not saved.
+func (w Warning) IsAboutSaving() bool { return slices.Contains(savingWarnings, w.Kind) }
+
+func (j *Job) storesSavingWarnings() bool {
+	return slices.ContainsFunc(j.Warnings, Warning.IsAboutSaving)
+}
+
+func (e stageEdit) dropSavingWarnings() {
+	for _, kind := range savingWarnings {
+		e.dropWarning(kind)
+	}
+}
+
+// noteNothingSaved is called before a shard is granted. It warns if an earlier attempt has run, and has saved none of its checkpoint_files.
+func (e shardEdit) noteNothingSaved() {
+	if len(e.spec.CheckpointFiles) == 0 || e.sh.Checkpoint() != nil {
+		return
+	}
+	last := e.sh.lastRun()
+	if last == nil {
+		return
+	}
+	wasMoved := isInterruption(last.Outcome) && last.Outcome.End != task.EndCancelled
+	startsUnasked := wasMoved || e.sh.Fails > 0 // lanjobs retry, which may have dropped the checkpoint, resets the failures
+	if startsUnasked && e.s.Nodes.allHave(task.AutoSaving) {
+		e.warn(Warning{Kind: WarnNothingSaved})
+	}
+}
+
+// NoteObstacle records why checkpoint_every does not save a task's state. It requires a valid lease.
+type NoteObstacle struct {
+	Ref      task.ShardRef
+	Fence    task.Fence
+	Obstacle task.Obstacle
+}
+
+// Needs returns task.AutoSaving.
+func (*NoteObstacle) Needs() task.Feature { return task.AutoSaving }
+
+// maxObstacleDetail bounds the Name of such a warning, which the weight of a job leaves out.
+const maxObstacleDetail = 300
+
+func (c *NoteObstacle) apply(s *State) Result {
+	kind, isKnown := warningOfObstacle[c.Obstacle.Kind]
+	if !isKnown {
+		return refuse(task.ErrInvalid, "", "obstacle %d is not known", c.Obstacle.Kind)
+	}
+	e, problem := s.holder(c.Ref, c.Fence, "note about a checkpoint")
+	if problem == nil {
+		e.warn(Warning{Kind: kind, Name: clip.Bytes(c.Obstacle.Detail, maxObstacleDetail)})
+	}
+	return Result{Err: problem}
 }

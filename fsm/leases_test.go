@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
 	"lanjobs/task"
@@ -292,5 +294,265 @@ func TestBroadcastKeepsItsWholeAutomaticLease(t *testing.T) {
 	st.Broadcast = true
 	if _, _, renew := autoLedger(t, st); renew(task.Second, Renew{}) != task.DefaultTTL {
 		t.Error("the lease is short, although no other machine can take the shard")
+	}
+}
+
+func TestShardsHandedAheadAreLimitedAndComeBackUnused(t *testing.T) {
+	s, a := New(), nodeAt("a", 1, Level)
+	a.Info.Slots = 1
+	apply := func(c Command) Result {
+		results, _ := s.ApplyEntry(s.Index+1, &Entry{Commands: []Command{c}})
+		if err := s.Check(); err != nil {
+			t.Fatal(err)
+		}
+		return results[0]
+	}
+	apply(a)
+	apply(submit("j1", stage("main", 100)))
+	all := grant("j1", 0)
+	for k := range 100 {
+		all.Shards, all.Ahead = append(all.Shards, k), true
+	}
+	fences := slices.DeleteFunc(apply(all).Fences, func(f task.Fence) bool { return f == 0 })
+	if len(fences) != 1+task.MaxAhead(1) {
+		t.Fatalf("a machine with one slot got %d leases", len(fences))
+	}
+	apply(&Renew{Node: "a", Incarnation: 1, Fences: fences[:1]})
+	apply(&GiveBack{Node: "b", Fences: fences})
+	if s.Leases.Len() != len(fences) {
+		t.Error("one machine has given back the leases of another")
+	}
+	for range 2 {
+		apply(&GiveBack{Node: "a", Fences: fences})
+	}
+	if j := s.Jobs.Get("j1"); s.Leases.Len() > 0 || j.Grantable(0) != 100 || j.Shard(0, 1).Tries != 0 || j.Shard(0, 0).Tries != 1 || j.Shard(0, 0).Losses != 0 {
+		t.Errorf("%d leases, %d ready shards, %+v, %+v", s.Leases.Len(), j.Grantable(0), j.Shard(0, 0), j.Shard(0, 1))
+	}
+	if r := apply(&Checkpoint{Ref: task.ShardRef{Job: "j1", Shard: 1}, Fence: fences[1], Seq: 1}); !errors.Is(r.Err, task.ErrStaleFence) {
+		t.Errorf("a fence that was given back: %v", r.Err)
+	}
+	last := apply(grant("j1", 0, 1)).Fences
+	apply(&CancelJob{Job: "j1"})
+	if apply(&GiveBack{Node: "a", Fences: last}); s.Jobs.Get("j1").State != task.JobCancelled {
+		t.Errorf("the cancelled job is %s", s.Jobs.Get("j1").State)
+	}
+}
+
+// ahead adds a shard that was handed out ahead of time and given back.
+func (w laterWork) ahead() {
+	w.must(submit("jahead", stage("main", 2)))
+	l := w.lease("jahead", 0)
+	fences := w.apply(&Grant{Node: l.Node, Incarnation: w.s.Nodes.Get(l.Node).Incarnation, Job: "jahead", Shards: []int{1}, Ahead: true})[0].Fences
+	w.must(&GiveBack{Node: l.Node, Fences: fences})
+	w.end(l, task.Outcome{End: task.EndExited})
+}
+
+// movable returns a stage whose tasks may move. A shard fails if an attempt is counted against it.
+func movable(shards int) task.StageSpec {
+	st := stage("main", shards)
+	st.OnSlow, st.Retry.Attempts, st.Retry.LeaseLosses = task.OnSlowMove, 1, 1
+	return st
+}
+
+func moved(l *Lease) *Report {
+	c := exitOf(l, 0)
+	c.Ended[0].Outcome.End = task.EndMoved
+	return c
+}
+
+func (m *model) moveShard(c *MoveShard) bool {
+	ref, sh := m.find(c.Fence)
+	if sh == nil {
+		return false
+	}
+	spec := &m.jobs[ref.Job].spec.Stages[ref.Stage]
+	stoppedBefore := sh.move.Stopped != 0 && sh.move.Stopped != c.Fence
+	if spec.Broadcast || c.Stop && (spec.OnSlow != task.OnSlowMove || stoppedBefore) {
+		return false
+	}
+	sh.move.Asked = c.Fence
+	if c.Stop {
+		sh.move.Stopped = c.Fence
+	}
+	return true
+}
+
+func TestATaskMovesOnce(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, newest("a"), newest("b"), submit("j1", movable(1)))
+	slow := l.s.Leases.Get(l.at("j1", "b", 0))
+	stop := &MoveShard{Fence: slow.Fence, Stop: true}
+	r := l.ok(0, stop, stop, grant("j1", 0, 0), &Checkpoint{Ref: slow.Ref, Fence: slow.Fence, Seq: 1})
+	if r[0].Existed || !r[1].Existed || r[2].Fences[0] != 0 {
+		t.Fatalf("while the first holder has its lease: %+v", r)
+	}
+	l.ok(0, moved(slow))
+	l.s = reread(t, l.s)
+	fast := l.one("j1", 0, 0)
+	if sh := l.shard("j1", 0, 0); sh.Fails+sh.Losses > 0 || sh.Checkpoint() == nil {
+		t.Errorf("after the move: %+v", sh)
+	}
+	l.ok(0, &MoveShard{Fence: fast}) // it may still move while it fetches its files
+	l.refused("conflict", stop, &MoveShard{Fence: fast, Stop: true})
+}
+
+func TestWithoutOnSlowOnlyADownloadMoves(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, newest("a"), submit("j1", stage("main", 1)))
+	fence := l.one("j1", 0, 0)
+	l.refused("conflict", &MoveShard{Fence: fence, Stop: true})
+	l.ok(0, &MoveShard{Fence: fence}, &MoveShard{Fence: fence}, exit("j1", 0, 0, fence, 0)) // the files came before the request
+	if j := l.s.Jobs.Get("j1"); j.State != task.JobSucceeded || j.Stages[0].Moves != 1 || j.Shard(0, 0).Move() != (Move{Asked: fence}) {
+		t.Errorf("%+v", j)
+	}
+}
+
+func TestABroadcastDoesNotMove(t *testing.T) {
+	l, st := newLedger(t), stage("main", 0)
+	st.Broadcast = true
+	l.ok(0, newest("a"), submit("j1", st))
+	l.refused("conflict", &MoveShard{Fence: l.one("j1", 0, 0)})
+}
+
+func onceStage(attempts int) task.StageSpec {
+	st := stage("main", 1)
+	st.OnStop = task.OnStopFail
+	st.Retry.Attempts = attempts
+	st.Retry.LeaseLosses = 10
+	return st
+}
+
+// startsOnce adds a job with on_stop: fail. Its task is given back before it has begun, and is then stopped.
+func (w laterWork) startsOnce() {
+	w.must(submit("jonce", onceStage(1)))
+	lease := w.lease("jonce", 0)
+	unbegun := task.Report{Job: "jonce", Fence: lease.Fence, Outcome: task.Outcome{End: task.EndDrained}, NotBegun: true}
+	w.must(&Report{Node: lease.Node, Ended: []task.Report{unbegun}})
+	w.end(w.lease("jonce", 0), unproven(task.StopDrain, task.Second))
+}
+
+// withOnce returns a ledger in which the only shard of the job "j" is assigned, and the fence of that lease.
+func withOnce(t *testing.T, st task.StageSpec) (*ledger, task.Fence) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j", st))
+	return l, l.one("j", 0, 0)
+}
+
+func TestATaskThatHasBegunNeverStartsAgain(t *testing.T) {
+	for name, o := range map[string]task.Outcome{
+		"a drain":            {End: task.EndDrained, Signal: 15},
+		"0 after a stop":     unproven(task.StopSleep, task.Second),
+		"a shutdown":         {End: task.EndShutdown, ExitCode: 143},
+		"a move":             {End: task.EndMoved},
+		"a lost lease":       {End: task.EndLeaseLost, Signal: 9},
+		"a dead guard":       {End: task.EndGuardDied},
+		"no memory":          {End: task.EndOutOfMemory, Signal: 9, Lacks: task.Need{Kind: task.NeedMemory}},
+		"a full disk":        {End: task.EndExited, ExitCode: 1, Lacks: task.Need{Kind: task.NeedDisk}},
+		"no room for a file": {End: task.EndNoRoom},
+		"exit code 75":       {End: task.EndExited, ExitCode: task.TempFail},
+		"task defer":         {End: task.EndDeferred, Wait: task.Second},
+	} {
+		l, fence := withOnce(t, onceStage(3))
+		events := l.endAs(fence, o)
+		sh := l.shard("j", 0, 0)
+		if sh.State != task.ShardFailed || !hasReason(events, task.NoSecondStart) {
+			t.Errorf("%s: the shard is %s; events %+v", name, sh.State, events)
+		}
+		if got := sh.History()[0].Outcome; got != o {
+			t.Errorf("%s: the outcome %+v has become %+v", name, o, got)
+		}
+	}
+}
+
+func TestOnlyOwnFailuresOfATaskThatStartsOnceAreRetried(t *testing.T) {
+	for _, code := range []int{1, 69, task.NotFound} {
+		for attempts, want := range map[int]task.ShardState{1: task.ShardFailed, 2: task.ShardPending} {
+			l, fence := withOnce(t, onceStage(attempts))
+			l.endAs(fence, task.Outcome{End: task.EndExited, ExitCode: code})
+			sh := l.shard("j", 0, 0)
+			if sh.State != want || sh.Fails != 1 || l.s.Jobs.Get("j").FailedByStop(0, 0) {
+				t.Errorf("exit %d with %d attempts: %+v", code, attempts, sh)
+			}
+		}
+	}
+}
+
+func TestATaskThatHasNotBegunGoesElsewhere(t *testing.T) {
+	for name, c := range map[string]struct {
+		end         func(*ledger, task.Fence)
+		ifConfirmed task.ShardState
+	}{
+		"its worker says so": {ifConfirmed: task.ShardPending, end: func(l *ledger, fence task.Fence) {
+			l.ok(0, &Report{Node: "a", Ended: []task.Report{{Job: "j", Fence: fence, Outcome: task.Outcome{End: task.EndDrained}, NotBegun: true}}})
+		}},
+		"its node restarts": {ifConfirmed: task.ShardFailed, end: func(l *ledger, _ task.Fence) {
+			l.ok(0, nodeAt("a", 2, Level))
+		}},
+		"its lease expires": {ifConfirmed: task.ShardFailed, end: func(l *ledger, fence task.Fence) {
+			for l.s.Leases.Get(fence) != nil {
+				l.ok(MaxElapsed, &Expire{Fences: []task.Fence{fence}})
+			}
+		}},
+	} {
+		for isConfirmed, want := range map[bool]task.ShardState{false: task.ShardPending, true: c.ifConfirmed} {
+			l, fence := withOnce(t, onceStage(1))
+			if isConfirmed {
+				l.ok(0, &Renew{Node: "a", Incarnation: 1, Fences: []task.Fence{fence}})
+			}
+			c.end(l, fence)
+			if got := l.shard("j", 0, 0).State; got != want {
+				t.Errorf("%s, confirmed %v: the shard is %s, want %s", name, isConfirmed, got, want)
+			}
+		}
+	}
+}
+
+func TestACancelledTaskThatStartsOnceIsNoFailure(t *testing.T) {
+	l, fence := withOnce(t, onceStage(1))
+	l.ok(0, &CancelJob{Job: "j"})
+	l.endAs(fence, task.Outcome{End: task.EndCancelled, Signal: 15})
+	if got := l.s.Jobs.Get("j").State; got != task.JobCancelled {
+		t.Errorf("the job is %s", got)
+	}
+}
+
+func TestNoItemOfABatchThatStartsOnceRunsTwice(t *testing.T) {
+	oneByOne := batchStage(9, 9)
+	oneByOne.OnStop = task.OnStopFail
+	oneByOne.Retry.Attempts = 1
+	allAtOnce := oneByOne
+	allAtOnce.Run, allAtOnce.Command = "", []string{"work", "${LANJOBS_ITEMS}"}
+	lost := task.Outcome{End: task.EndLeaseLost}
+	for name, c := range map[string]struct {
+		stage    task.StageSpec
+		reader   task.Reader
+		position int64
+		end      task.Outcome
+		want     string
+	}{
+		"a lost machine":   {oneByOne, "", 3, lost, "0-2 succeeded 0, 3-3 failed 0, 4-8 pending 0"},
+		"output in order":  {oneByOne, task.ReaderInOrder, 3, lost, "0-2 failed 0, 3-3 failed 0, 4-8 pending 0"},
+		"it is not halved": {allAtOnce, "", -1, task.Outcome{End: task.EndExited, ExitCode: 1}, "0-8 failed 1"},
+	} {
+		l := newLedger(t)
+		l.ok(0, newest("a"), edited(submit("j1", c.stage), func(s *task.Spec) { s.Reader = c.reader }))
+		fence := l.one("j1", 0, 0)
+		for at := range c.position + 1 {
+			l.ok(1, next(0, 0, fence, at))
+		}
+		l.endAs(fence, c.end)
+		if got := l.parts(0); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// The ledger could not tell whether the running task has waited for its first renewal.
+func TestOnStopFailCannotBeSetWhileATaskRuns(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, newest("a"), submit("j1", stage("main", 1)))
+	l.one("j1", 0, 0)
+	if results, _ := l.do(0, updateTo(onceStage(1))); results[0].Err == nil {
+		t.Error("the update is accepted")
 	}
 }

@@ -1,6 +1,12 @@
 package fsm
 
-import "lanjobs/task"
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"lanjobs/task"
+)
 
 // Outputs finds the outputs of the shards of one stage. A shard that was skipped for its key hands on those of the shard that did its work.
 type Outputs struct {
@@ -44,4 +50,135 @@ func succeededByKey(j *Job) map[string]*Shard {
 		}
 	}
 	return out
+}
+
+// PutOutput publishes a named value of a running attempt, and replaces an earlier value with that name. It requires a valid lease.
+type PutOutput struct {
+	Ref       task.ShardRef
+	Fence     task.Fence
+	Output    task.KV
+	RequestID task.RequestID // prevents a delayed duplicate request from restoring an older value
+}
+
+func (c *PutOutput) apply(s *State) Result {
+	if problem := cmp.Or(checkOutput(c.Output), checkRequest(c.RequestID)); problem != nil {
+		return Result{Err: problem}
+	}
+	e, problem := s.holder(c.Ref, c.Fence, "output")
+	if problem != nil {
+		return Result{Err: problem}
+	}
+	if _, done := e.sh.wrote(c.RequestID); done || c.RequestID == "" && slices.Contains(e.sh.Outputs(), c.Output) {
+		return Result{Existed: true}
+	}
+	outputs := putKVs(e.sh.Outputs(), []task.KV{c.Output})
+	if problem := cmp.Or(checkOutputs(joinOutputs(e.sh.extra().finished().Outputs, outputs)), s.checkSpace(kvWeight([]task.KV{c.Output}))); problem != nil {
+		return Result{Err: problem}
+	}
+	e.change(func(x *Extra) { x.Outputs = outputs })
+	e.remember(c.RequestID, 0)
+	e.emit(task.EventOutput, task.Event{Reason: c.Output.Name, Bytes: len(c.Output.Value)})
+	return Result{}
+}
+
+func checkOutput(kv task.KV) *task.Problem {
+	if kv.Name == "" || len(kv.Name) > maxKeyLength || len(kv.Value) > task.MaxOutputBytes {
+		return task.NewProblem(task.ErrTooLarge, "an output needs a name of 1 to "+itoa(maxKeyLength)+" bytes and a value of at most "+itoa(task.MaxOutputBytes), "")
+	}
+	return nil
+}
+
+func checkOutputs(kvs []task.KV) *task.Problem {
+	if !fits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
+		return task.NewProblem(task.ErrTooLarge, "a task may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
+	}
+	return nil
+}
+
+// putKVs returns a copy of a key-value list with more pairs set. Existing keys keep their position, and new keys are appended.
+func putKVs(kvs, more []task.KV) []task.KV {
+	at := make(map[string]int, len(kvs)+len(more))
+	out := make([]task.KV, len(kvs), len(kvs)+len(more))
+	for i, kv := range kvs {
+		out[i], at[kv.Name] = kv, i
+	}
+	for _, kv := range more {
+		if i, there := at[kv.Name]; there {
+			out[i] = kv
+			continue
+		}
+		at[kv.Name] = len(out)
+		out = append(out, kv)
+	}
+	return out
+}
+
+// PutState writes to a job's key-value store. It requires a valid lease. If IfVersion is set, the key must have that version.
+type PutState struct {
+	Ref       task.ShardRef
+	Fence     task.Fence
+	RequestID task.RequestID
+	Key       string
+	Value     []byte
+	IfVersion *uint64
+}
+
+func (c *PutState) apply(s *State) Result {
+	if c.Key == "" || len(c.Key) > maxKeyLength || len(c.Value) > task.MaxStateValueBytes {
+		return refuse(task.ErrTooLarge, "", "a key must have 1 to %d bytes, and its value at most %d bytes", maxKeyLength, task.MaxStateValueBytes)
+	}
+	if problem := checkRequest(c.RequestID); problem != nil {
+		return Result{Err: problem}
+	}
+	e, problem := s.holder(c.Ref, c.Fence, "write of key "+c.Key)
+	if problem != nil {
+		return Result{Err: problem}
+	}
+	if version, done := e.sh.wrote(c.RequestID); done {
+		return Result{Version: version, Existed: true}
+	}
+	j := e.j
+	i, found := j.stateAt(c.Key)
+	var old StateKey
+	if found {
+		old = j.KV[i]
+	}
+	if c.IfVersion != nil && *c.IfVersion != old.Version {
+		return Result{Version: old.Version, Err: problemf(task.ErrConflict, "", "key %q has version %d, not %d", c.Key, old.Version, *c.IfVersion)}
+	}
+	entry := StateKey{Key: c.Key, Version: j.kvVersion + 1, Value: bytes.Clone(c.Value)}
+	heavier := entry.weight() - old.weight()
+	if j.kvWeight+heavier > task.MaxJobStateBytes || !found && len(j.KV) >= maxStateKeys {
+		return refuse(task.ErrTooLarge, "", "a job may store at most %d keys with %d bytes together", maxStateKeys, task.MaxJobStateBytes)
+	}
+	if problem := s.checkSpace(heavier); problem != nil {
+		return Result{Err: problem}
+	}
+	if found { // no snapshot shares the list, because Job.fork copies it
+		j.KV[i] = entry
+	} else {
+		j.KV = slices.Insert(j.KV, i, entry)
+	}
+	j.kvVersion = entry.Version
+	j.kvWeight += heavier
+	e.addWeight(heavier)
+	e.remember(c.RequestID, entry.Version)
+	e.emit(task.EventState, task.Event{Reason: c.Key, Seq: entry.Version, Bytes: len(c.Value)})
+	return Result{Version: entry.Version}
+}
+
+// wrote reports whether a task's write request is a duplicate. If so, it returns the version number that the original write got.
+func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
+	for _, w := range sh.extra().Writes {
+		if r != "" && w.Request == r {
+			return w.Version, true
+		}
+	}
+	return 0, false
+}
+
+func (e shardEdit) remember(r task.RequestID, version uint64) {
+	if r != "" {
+		e.change(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })
+	}
 }

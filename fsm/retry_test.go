@@ -1,11 +1,16 @@
 package fsm
 
 import (
+	"encoding/json"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
+	"lanjobs/task/text/paste"
 )
 
 func states(j *Job) (s string) {
@@ -371,4 +376,317 @@ func TestRetryBeginsANewRound(t *testing.T) {
 	if retried := l.s.Jobs.Get("j").Round(); ended != first || retried == first {
 		t.Errorf("the round is %q at first, %q at the end, and %q after the retry", first, ended, retried)
 	}
+}
+
+func (l *ledger) plan(c *RetryJob) *RetryPlan {
+	l.t.Helper()
+	plan, problem := c.Plan(l.s, l.s.Jobs.Get(c.Job))
+	if problem != nil {
+		l.t.Fatal(problem)
+	}
+	return plan
+}
+
+// refuses checks that a retry is refused with a text, and has no effect.
+func (l *ledger) refuses(c *RetryJob, text string) {
+	l.t.Helper()
+	results, events := l.do(0, c)
+	if err := results[0].Err; err == nil || !strings.Contains(err.Detail, text) || len(events) > 0 {
+		l.t.Errorf("the answer is %v with %d events, want a refusal with %q", err, len(events), text)
+	}
+}
+
+// wantShards checks the states of the shards of a stage of the job j1.
+func (l *ledger) wantShards(stage int, want string) {
+	l.t.Helper()
+	st := &l.s.Jobs.Get("j1").Stages[stage]
+	var got []string
+	for k := range st.Len() {
+		got = append(got, st.At(k).State.String())
+	}
+	if strings.Join(got, " ") != want {
+		l.t.Errorf("the shards are %v, want %s", got, want)
+	}
+}
+
+// runShards runs the first shards of a stage of the job j1, which end with these exit codes.
+func (l *ledger) runShards(stage int, codes ...int) {
+	l.t.Helper()
+	for k, code := range codes {
+		l.ok(0, exit("j1", stage, k, l.one("j1", stage, k), code))
+	}
+}
+
+func rerunOf(first, last int) *RetryJob {
+	return &RetryJob{Job: "j1", Stage: "main", Shards: []task.Range{{First: first, Last: last}}, All: true}
+}
+
+func TestSuccessfulShardsRunAgainByNumberWhileTheJobRuns(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", stage("main", 5), stage("next", 1, "main")))
+	l.runShards(0, 0, 0, 0)
+	l.one("j1", 0, 3)
+	l.refuses(&RetryJob{Job: "j1", All: true}, "is still running")
+	l.refuses(&RetryJob{Job: "j1", Stage: "main", Shards: rerunOf(1, 2).Shards}, "no failed task")
+	l.refuses(rerunOf(3, 4), "still run")
+	want := &NamedShards{Succeeded: []int{1, 2}, Unfinished: []int{3, 4}}
+	if got := l.plan(rerunOf(1, 4)).Named(); !reflect.DeepEqual(got, want) {
+		t.Errorf("the plan names %+v", got)
+	}
+	l.ok(0, rerunOf(1, 4))
+	l.wantShards(0, "succeeded pending pending assigned pending")
+	l.one("j1", 0, 2)
+}
+
+func TestNoShardRunsAgainUnderAnOpenLaterStage(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", stage("main", 2), stage("next", 1, "main")))
+	l.runShards(0, 0, 0)
+	l.refuses(rerunOf(0, 1), "stage next of job j1 is still using")
+}
+
+func TestAnOlderMemberPreventsARerunByNumberOnlyWhileTheJobRuns(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), nodeAt("old", 1, task.RerunByNumber.Level-1), submit("j1", stage("main", 2)))
+	l.runShards(0, 0)
+	l.refuses(rerunOf(0, 0), "needs a newer lanjobs")
+	l.ok(0, exit("j1", 0, 1, l.one("j1", 0, 1), 0), rerunOf(0, 0))
+	l.wantShards(0, "pending succeeded")
+}
+
+func TestNoShardRunsAgainWhileAnotherJobHasItsItems(t *testing.T) {
+	in := newInbox(t, Level, sendStage())
+	in.runJob("j1", "x", "x x1 x2", task.JobFailed, "x2")
+	in.submit("j2", "x")
+	rerun := &RetryJob{Job: "j1", Stage: "find", Shards: []task.Range{{}}, All: true}
+	in.refuses(rerun, "twice at once")
+	in.finishJob("j2", "x2", task.JobSucceeded)
+	in.ok(0, rerun)
+}
+
+func TestARetryResetsNoSuccessThatItHasNotSeen(t *testing.T) {
+	l := finishedPages(t, Level)
+	asked := l.s.Clock
+	l.ok(task.Second, rerunOf(1, 1))
+	l.leave(0, 1, file("b", "3"))
+	answered := rerunOf(0, 1)
+	answered.Seen = asked
+	l.refuses(answered, "j1/main/1 has succeeded since")
+	answered.Shards = []task.Range{{First: 0, Last: 0}}
+	l.ok(0, answered)
+}
+
+func TestTheHintOfAnEmptyRetryRepeatsOnlyWhatWasNamed(t *testing.T) {
+	l := finishedPages(t, Level)
+	for want, c := range map[string]*RetryJob{
+		"lanjobs retry j1/main/0,1 --all": {Job: "j1", Stage: "main", Shards: []task.Range{{First: 0, Last: 0}, {First: 1, Last: 1}}},
+		"lanjobs retry j1/main/0-1 --all": {Job: "j1", Shards: []task.Range{{First: 0, Last: 1}}},
+		"lanjobs retry j1/main --all":     {Job: "j1", Stage: "main"},
+		"lanjobs retry j1 --all":          {Job: "j1"},
+	} {
+		results, _ := l.do(0, c)
+		if err := results[0].Err; err == nil || !strings.Contains(paste.Plain(err.Hint), want) {
+			t.Errorf("%+v is answered %+v, want the hint %q", c, err, want)
+		}
+	}
+}
+
+var oneAtATime = []task.Overlap{task.OverlapSkip, task.OverlapQueue, task.OverlapReplace}
+
+// badNights returns a ledger in which the runs s-100 to s-300 of a schedule were cancelled.
+func badNights(t *testing.T, level int, schedule *SubmitJob) *ledger {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, level), schedule)
+	for _, at := range []int64{100, 200, 300} {
+		run := due("s", at)
+		l.ok(0, run, &CancelJob{Job: run.Job})
+	}
+	return l
+}
+
+// wantStartable checks which jobs may start a shard, also after a snapshot.
+func (l *ledger) wantStartable(want ...task.JobID) {
+	l.t.Helper()
+	for _, s := range []*State{l.s, reread(l.t, l.s)} {
+		var got []task.JobID
+		for j := range s.Jobs.Each {
+			if j.ready() {
+				got = append(got, j.ID)
+			}
+		}
+		if !slices.Equal(got, want) {
+			l.t.Fatalf("%v may start, want %v", got, want)
+		}
+	}
+}
+
+// runInOrder checks that exactly these jobs may start, one after the other, and runs them.
+func (l *ledger) runInOrder(jobs ...task.JobID) {
+	l.t.Helper()
+	for _, id := range jobs {
+		l.wantStartable(id)
+		l.run(id)
+	}
+	l.wantStartable()
+}
+
+func TestRetryOfAScheduledRunObeysOverlap(t *testing.T) {
+	for _, overlap := range oneAtATime {
+		l := badNights(t, Level, scheduled("s", overlap, stage("main", 1)))
+		l.ok(0, &RetryJob{Job: "s-300"}, &RetryJob{Job: "s-200"}, &RetryJob{Job: "s-100"})
+		if got := l.s.NeededLevel(); got != retriesWait.Level {
+			t.Errorf("%s: retries that wait need level %d", overlap, got)
+		}
+		l.runInOrder("s-300", "s-100", "s-200")
+		if got := l.s.NeededLevel(); got >= retriesWait.Level {
+			t.Errorf("%s: the finished retries need level %d", overlap, got)
+		}
+	}
+	l := badNights(t, Level, scheduled("s", task.OverlapAllow, stage("main", 1)))
+	l.ok(0, &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"})
+	l.wantStartable("s-100", "s-200")
+}
+
+func TestRetryWaitsOnlyIfAllMachinesKnowTurns(t *testing.T) {
+	l := badNights(t, 9, scheduled("s", task.OverlapSkip, stage("main", 1)))
+	l.ok(0, &RetryJob{Job: "s-100"})
+	l.refused("conflict", &RetryJob{Job: "s-200"})
+
+	l = badNights(t, 8, scheduled("s", task.OverlapSkip, stage("main", 1)))
+	l.ok(0, &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"})
+	l.wantStartable("s-100", "s-200")
+}
+
+func TestOneDueRunGoesBeforeEachRetry(t *testing.T) {
+	l := badNights(t, Level, scheduled("s", task.OverlapQueue, stage("main", 1)))
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, due("s", 500))
+	l.run("s-400")
+	l.wantStartable("s-500")
+	l.ok(0, due("s", 600))
+	l.runInOrder("s-500", "s-100", "s-600", "s-200")
+}
+
+func TestRetryThatHasWaitedCostsNoDueRun(t *testing.T) {
+	for _, overlap := range oneAtATime {
+		l := badNights(t, Level, scheduled("s", overlap, stage("main", 1)))
+		l.ok(0, &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, &RetryJob{Job: "s-300"})
+		l.run("s-100")
+		l.ok(0, due("s", 400))
+		l.runInOrder("s-200", "s-400", "s-300")
+	}
+}
+
+func TestReplaceSparesAWaitingRetryButNotOneThatHangs(t *testing.T) {
+	l := badNights(t, Level, scheduled("s", task.OverlapReplace, stage("main", 1)))
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"}, due("s", 500))
+	l.wantStartable("s-500")
+	l.run("s-500")
+	l.ok(0, due("s", 600))
+	l.wantStartable("s-100")
+	l.ok(0, due("s", 700))
+	l.runInOrder("s-700")
+}
+
+func TestRunThatWaitsForAnAbsentMachineDoesNotStarveARetry(t *testing.T) {
+	l := badNights(t, Level, scheduled("s", task.OverlapSkip, everywhere()))
+	l.ok(0, &SetOnline{Node: "a"}, due("s", 400), &RetryJob{Job: "s-100"}, due("s", 500))
+	l.wantStartable("s-500")
+	l.ok(0, due("s", 600))
+	l.wantStartable("s-100")
+}
+
+func TestWaitingRetrySurvivesChangesOfItsSchedule(t *testing.T) {
+	waiting := func(change Command) *ledger {
+		l := badNights(t, Level, scheduled("s", task.OverlapSkip, stage("main", 1)))
+		l.ok(0, &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, &RetryJob{Job: "s-300"}, change)
+		return l
+	}
+	waiting(&SetSchedule{Name: "s", Action: SchedulePause}).runInOrder("s-100", "s-200", "s-300")
+	waiting(&SetSchedule{Name: "s", Action: ScheduleRemove}).runInOrder("s-100", "s-200", "s-300")
+	waiting(scheduled("s", task.OverlapQueue, stage("main", 1))).runInOrder("s-100", "s-200", "s-300")
+	waiting(scheduled("s", task.OverlapAllow, stage("main", 1))).wantStartable("s-100", "s-200", "s-300")
+}
+
+func TestPausedRetryLetsOthersGoFirst(t *testing.T) {
+	l := badNights(t, Level, scheduled("s", task.OverlapSkip, stage("main", 1)))
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, &SetJob{Job: "s-100", Action: JobPause})
+	l.runInOrder("s-400", "s-200")
+	l.ok(0, due("s", 500))
+	l.runInOrder("s-500")
+	l.ok(0, &SetJob{Job: "s-100", Action: JobResume})
+	l.runInOrder("s-100")
+}
+
+func TestDeadlineOfARetryCountsFromItsTurn(t *testing.T) {
+	schedule := scheduled("s", task.OverlapSkip, stage("main", 1))
+	var spec task.Spec
+	if err := json.Unmarshal(schedule.Spec, &spec); err != nil {
+		t.Fatal(err)
+	}
+	spec.Deadline = 5 * task.Second
+	schedule.Spec, _ = json.Marshal(spec)
+	l := badNights(t, Level, schedule)
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"})
+	l.ok(10 * task.Second)
+	l.refused("conflict", &ExpireJob{Job: "s-100"})
+	l.run("s-400")
+	l.refused("conflict", &ExpireJob{Job: "s-100"})
+	l.ok(5 * task.Second)
+	if got := l.s.Jobs.Overdue(l.s.Uptime); !slices.Equal(got, []task.JobID{"s-100"}) {
+		t.Errorf("overdue: %v", got)
+	}
+}
+
+func TestCancelledRetryRunsNoCleanupBesideAnotherRun(t *testing.T) {
+	cleanup := stage("cleanup", 1, "main")
+	cleanup.When = task.WhenAlways
+	l := badNights(t, Level, scheduled("s", task.OverlapSkip, stage("main", 1), cleanup))
+	l.ok(0, due("s", 400), &RetryJob{Job: "s-100"}, &CancelJob{Job: "s-100"})
+	if got := l.s.Jobs.Get("s-100").State; got != task.JobCancelled {
+		t.Errorf("the retry is %s", got)
+	}
+	l.wantStartable("s-400")
+}
+
+// The usual histories seldom retry a run beside another one.
+func TestHistoriesOfRetriesAgreeWithTheModel(t *testing.T) {
+	tier.Medium(t)
+	seen := map[Turn]bool{}
+	for seed := range int64(6) {
+		m := newMachine(t, seeded(seed))
+		m.upgraded = true
+		w := m.world
+		step := func(c Command) { m.step(&Entry{Elapsed: task.Second, Wall: w.s.Wall + 1000, Commands: []Command{c}}) }
+		step(w.register())
+		for i := range 250 {
+			run := task.JobID(fmt.Sprint("s-", w.Intn(i/10+1)))
+			change := scheduled("s", pick(w, append(oneAtATime, task.OverlapAllow)...), pick(w, stage("main", 1), everywhere()))
+			change.RequestID = w.request()
+			fire := due("s", w.s.Wall+1000)
+			fire.Job = task.JobID(fmt.Sprint("s-", w.s.Jobs.NextSeq()))
+			fire.RequestID = w.request()
+			retry := &RetryJob{Job: run, All: true, RequestID: w.request()}
+			hold := &SetJob{Job: run, Action: pick(w, JobPause, JobResume), RequestID: w.request()}
+			step(pick[Command](w, hold, change, fire, fire, retry, retry, retry, &CancelJob{Job: run, RequestID: w.request()}, w.grant(), w.report(), w.command()))
+			for j := range w.s.Jobs.Each {
+				seen[j.Turn] = true
+			}
+		}
+	}
+	if !seen[TurnAwaited] || !seen[TurnOwed] || !seen[TurnTaken] {
+		t.Errorf("the histories have only the turns %v", seen)
+	}
+}
+
+// turns adds a retry that waits for another one.
+func (w laterWork) turns() {
+	schedule := scheduled("nights", task.OverlapSkip, stage("main", 1))
+	w.must(schedule)
+	var retries []Command
+	for night := range int64(2) {
+		run := due("nights", w.s.Wall+night+1)
+		w.must(run, &CancelJob{Job: run.Job})
+		retries = append(retries, &RetryJob{Job: run.Job})
+	}
+	w.must(retries...)
 }

@@ -1,0 +1,303 @@
+package fsm
+
+import (
+	"slices"
+
+	"lanjobs/task"
+)
+
+// This file decides which stages a retry with KeepFinished spares. kept.go has what happens to their shards.
+
+// Obstacle is why a stage runs again completely, even with KeepFinished.
+type Obstacle uint8
+
+// The values of Obstacle.
+const (
+	NoObstacle    Obstacle = iota
+	HasOwnShards           // the stage has no shards.from
+	IsSelected             // the retry asks for all of the stage
+	IsCleanup              // it must follow the retried work
+	IsPreparation          // a cleanup undoes it
+	TakesNewFiles          // each of its shards gets all results of a stage that runs again
+)
+
+// obstacle returns why a stage of a retry cannot keep its finished shards. spec is the one with which the job goes on.
+func (c *RetryJob) obstacle(j *Job, spec *Spec, plan []retryExtent, stage int) Obstacle {
+	st := &spec.Stages[stage]
+	undoesIt := func(other task.StageSpec) bool { return slices.Contains(other.Undoes, st.Name) }
+	runsAgain := func(name string) bool { return plan[spec.Stage(name)] != retryNothing }
+	selectsStage := c.Stage == "" || c.Stage == st.Name
+	switch {
+	case st.ShardsFrom == "":
+		return HasOwnShards
+	case c.All && len(c.Shards) == 0 && selectsStage:
+		return IsSelected
+	case j.IsCleanup(stage):
+		return IsCleanup
+	case slices.ContainsFunc(spec.Stages, undoesIt):
+		return IsPreparation
+	case slices.ContainsFunc(slices.Concat(st.FileStages(), j.Spec.Stages[stage].FileStages()), runsAgain):
+		return TakesNewFiles
+	}
+	return NoObstacle
+}
+
+// getsNewList reports whether a retry discards all shards of a stage, unless KeepFinished spares them.
+func getsNewList(st *Stage, extent retryExtent) bool {
+	return extent == retryStage || extent == retryShards && len(st.Kept) > 0
+}
+
+// keeping is what a retry needs to know of a stage whose finished shards it keeps.
+type keeping struct {
+	inputs []string // of the stage's items, taken before the retry discards results of the earlier stage
+}
+
+// planKeeping returns an entry for each stage, which is nil if the retry does not keep its shards.
+func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent) ([]*keeping, *task.Problem) {
+	keepings := make([]*keeping, len(j.Stages))
+	var checksums int64 // their bytes
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		if !c.KeepFinished || !getsNewList(st, plan[i]) || c.obstacle(j, spec, plan, i) != NoObstacle {
+			continue
+		}
+		keepings[i] = &keeping{j.inputsOf(i, st.Items)}
+		for k, input := range keepings[i].inputs {
+			checksums += int64(len(input) - len(st.Items[k]))
+		}
+	}
+	return keepings, s.checkSpace(checksums)
+}
+
+// keep sets the shards of a stage aside. Those that were chosen or have not succeeded will run again.
+func (c *RetryJob) keep(e stageEdit, inputs []string, chosen []int) {
+	if len(e.st.Kept) > 0 { // an earlier retry has set them aside
+		if c.FromStart {
+			e.dropKeptCheckpoints()
+		}
+		return
+	}
+	for k := range e.st.Len() {
+		_, isChosen := slices.BinarySearch(chosen, k)
+		if isChosen || e.st.At(k).State != task.ShardSucceeded {
+			e.resetShard(k, c.FromStart)
+		}
+	}
+	e.setAside(inputs)
+}
+
+// This file sets the shards of a shards.from stage aside during a retry, and gives them back when the stage has its new list. In between the
+// stage has no shards, so nobody fetches or reads a result whose item may still change.
+
+// KeptShard is a shard that waits for the new list of its stage. It has succeeded or is pending.
+type KeptShard struct {
+	Number int
+	Inputs []string // one for each of its items; see inputsOf
+	Shard  Shard
+}
+
+// inputsOf returns what must stay the same of each item of a stage: its text, and its checksum if it is a result of the earlier stage.
+func (j *Job) inputsOf(stage int, items []string) []string {
+	from := j.Spec.Stage(j.Spec.Stages[stage].ItemsFrom())
+	if from < 0 {
+		return items
+	}
+	results := j.Stages[from].Results()
+	return task.Map(items, func(name string) string {
+		f, _ := FindFile(results, name)
+		return string(f.Sum) + name
+	})
+}
+
+// setAside turns the stage's shards into kept shards. inputs are those of its items before the retry.
+func (e stageEdit) setAside(inputs []string) {
+	kept := make([]KeptShard, 0, e.st.Len())
+	for _, k := range e.j.InOrder(e.i) {
+		r, isBatch := e.j.RangeOf(e.i, k)
+		if !isBatch {
+			r = task.ShardRange{Start: int64(k), End: int64(k) + 1}
+		}
+		e.shard(k).dropComing() // their machine knows the shard only by its old number
+		kept = append(kept, KeptShard{Number: k, Inputs: inputs[r.Start:r.End], Shard: *e.st.At(k)})
+	}
+	e.dropShards()
+	e.setKept(kept)
+}
+
+func (e stageEdit) setKept(kept []KeptShard) {
+	e.addWeight(keptWeight(kept) - keptWeight(e.st.Kept))
+	e.st.Kept = kept
+}
+
+func keptWeight(kept []KeptShard) (n int64) {
+	for i := range kept {
+		n += shardSize
+		if x := kept[i].Shard.Extra; x != nil {
+			n += extraSize + x.weight()
+		}
+		for _, input := range kept[i].Inputs {
+			n += int64(len(input)) + itemSize
+		}
+	}
+	return n
+}
+
+// dropKeptCheckpoints makes the kept shards that have not succeeded start from the beginning.
+func (e stageEdit) dropKeptCheckpoints() {
+	e.setKept(task.Map(e.st.Kept, func(kept KeptShard) KeptShard {
+		if sh := &kept.Shard; sh.State == task.ShardPending && sh.Extra != nil {
+			sh.Extra = new(*sh.Extra)
+			sh.Extra.startOver()
+		}
+		return kept
+	}))
+}
+
+// listPart is the part of a stage's new list that one shard covers.
+type listPart struct {
+	items  task.ShardRange
+	kept   *KeptShard // nil for a new shard
+	number int
+}
+
+// layOut divides a stage's new list among its kept shards and new ones. The parts are in the order of the list.
+func (j *Job) layOut(stage int, items []string) (parts []listPart) {
+	size, next := int64(max(j.Spec.Stages[stage].Size, 1)), int64(0)
+	addNewUpTo := func(end int64) {
+		for ; next < end; next += size {
+			parts = append(parts, listPart{items: task.ShardRange{Start: next, End: min(next+size, end)}})
+		}
+	}
+	for _, part := range findUnchanged(j.Stages[stage].Kept, j.inputsOf(stage, items)) {
+		addNewUpTo(part.items.Start)
+		parts = append(parts, part)
+		next = part.items.End
+	}
+	addNewUpTo(int64(len(items)))
+	numberParts(parts)
+	return parts
+}
+
+// maxLookalikes limits how many kept batches with the same first item are compared at one position, so that applying an entry stays fast.
+// The others run again. It changes what Apply does, so it is fixed.
+const maxLookalikes = 16
+
+// findUnchanged returns the kept shards whose inputs the new list has. Those of a batch must still follow each other, or the outputs of the
+// stage could not be in the order of its list.
+func findUnchanged(kept []KeptShard, inputs []string) (parts []listPart) {
+	byFirstInput := map[string][]*KeptShard{}
+	for i := range kept {
+		first := kept[i].Inputs[0]
+		byFirstInput[first] = append(byFirstInput[first], &kept[i])
+	}
+	found := map[int]bool{}
+	for at := 0; at < len(inputs); {
+		rest, candidates := inputs[at:], byFirstInput[inputs[at]]
+		beginsRest := func(c *KeptShard) bool { return slices.Equal(c.Inputs, rest[:min(len(c.Inputs), len(rest))]) }
+		i := slices.IndexFunc(candidates[:min(len(candidates), maxLookalikes)], beginsRest)
+		if i < 0 {
+			at++
+			continue
+		}
+		match := candidates[i]
+		copy(candidates[1:], candidates[:i])
+		byFirstInput[inputs[at]] = candidates[1:]
+		found[match.Number] = true
+		parts = append(parts, listPart{items: task.ShardRange{Start: int64(at), End: int64(at + len(match.Inputs))}, kept: match})
+		at += len(match.Inputs)
+	}
+	// Readers find the output of a batch's finished items through the shard that had the batch.
+	return slices.DeleteFunc(parts, func(part listPart) bool {
+		holder := part.kept.Shard.DoneIn()
+		return holder != nil && !found[*holder]
+	})
+}
+
+// numberParts gives each kept shard its old number, because its results may be named after it. New shards take the free numbers, and so
+// does a kept shard if the stage has become too short for its number.
+func numberParts(parts []listPart) {
+	keepsNumber := func(part listPart) bool { return part.kept != nil && part.kept.Number < len(parts) }
+	taken := make([]bool, len(parts))
+	for i, part := range parts {
+		if keepsNumber(part) {
+			parts[i].number = part.kept.Number
+			taken[part.kept.Number] = true
+		}
+	}
+	free := 0
+	for i, part := range parts {
+		if keepsNumber(part) {
+			continue
+		}
+		for taken[free] {
+			free++
+		}
+		parts[i].number = free
+		free++
+	}
+}
+
+// arrange puts the items of a stage without batches in the order of its shards, and records their places in the list.
+func (st *Stage) arrange(parts []listPart) {
+	list := st.Items
+	excuses := slices.Clone(st.Excuses)
+	st.Items, st.Places = make([]string, len(parts)), make([]int32, len(parts))
+	for place, part := range parts {
+		st.Items[part.number] = list[place]
+		st.Places[part.number] = int32(place)
+		if excuses != nil {
+			st.Excuses[part.number] = excuses[place]
+		}
+	}
+	if slices.IsSorted(st.Places) {
+		st.Places = nil
+	}
+}
+
+// takeBack fills the stage's new, pending shards with the kept ones, and forgets the kept shards that have no part.
+func (e stageEdit) takeBack(parts []listPart) {
+	numbers := map[int]int{} // the new ones by the old
+	for _, part := range parts {
+		if part.kept != nil {
+			numbers[part.kept.Number] = part.number
+		}
+	}
+	for _, part := range parts {
+		shard := e.shard(part.number)
+		if part.kept != nil {
+			shard.restore(part.kept.Shard, numbers)
+		}
+		if r, isBatch := e.j.RangeOf(e.i, part.number); isBatch && r != part.items {
+			shard.change(func(x *Extra) { x.Range = new(part.items) })
+		}
+	}
+	e.setKept(nil)
+}
+
+// restore replaces a new shard by a kept one.
+func (e shardEdit) restore(kept Shard, numbers map[int]int) {
+	e.count(-1)
+	*e.sh = kept
+	e.sh.Extra = nil
+	if kept.Extra != nil {
+		e.change(func(x *Extra) {
+			*x = *kept.Extra
+			x.Range = nil
+			if x.DoneIn != nil {
+				x.DoneIn = new(numbers[*x.DoneIn])
+			}
+		})
+	}
+	e.count(1)
+	e.st.Asked = e.st.Asked || kept.DoneIn() != nil
+	key := e.j.ShardKey(e.i, e.k)
+	hasRun := kept.State == task.ShardSucceeded && kept.Skipped() == ""
+	if key != "" && hasRun && e.s.Keys.find(key, e.s.Uptime) == "" {
+		e.s.Keys.add(key, e.j.ID, e.s.Uptime, e.j.Spec.KeyWindow)
+	}
+}
+
+// storesKept reports whether the job has something that needs task.KeepFinished.
+func (j *Job) storesKept() bool {
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Kept)+len(st.Places) > 0 })
+}

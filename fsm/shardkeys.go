@@ -1,0 +1,603 @@
+package fsm
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"lanjobs/fsm/cow"
+	"lanjobs/fsm/ready"
+	"lanjobs/task"
+	"lanjobs/task/text/paste"
+)
+
+// Keys holds the deduplication keys of shards that have succeeded. A key is kept even after its job is deleted.
+type Keys struct {
+	table  cow.Array[keyRecord] // the keys in the order in which their shards succeeded
+	at     map[string]int
+	ends   ready.Timers // timers for the expiry of the keys
+	weight int64
+}
+
+// keyRecord records that a shard key has succeeded, in which job, and when the record expires.
+type keyRecord struct {
+	Key   string
+	Job   task.JobID
+	Until task.Millis // when the key expires, in cluster uptime (State.Uptime)
+
+	Backlogs *backlogs `wire:"later"` // Level 11.
+}
+
+const (
+	// defaultWindow is how long a shard's deduplication key is kept if the job does not set key_window.
+	defaultWindow = 7 * task.Day
+	// maxKeys limits the stored deduplication keys. A job that could exceed the limit is refused.
+	maxKeys = 4_000_000
+	// keyPurge limits how many expired keys one log entry deletes, so that applying an entry stays fast.
+	keyPurge = 10_000
+	// maxKeyPlaces is the length at which the table of deduplication keys is compacted.
+	maxKeyPlaces = 1 << 28
+)
+
+// weight returns the bytes that a keyRecord uses, including its index entries.
+func (p *keyRecord) weight() int64 {
+	n := int64(len(p.Key)+len(p.Job)) + 160
+	for _, b := range p.Backlogs.all() {
+		n += b.weight()
+	}
+	return n
+}
+
+// Len returns the number of stored deduplication keys.
+func (ks *Keys) Len() int { return len(ks.at) }
+
+// tooMany returns the error text for exceeding the limit on deduplication keys.
+func (ks *Keys) tooMany() string { return tooManyKeys(ks.Len()) }
+
+// find returns the job in which a shard with this key succeeded, or "" if the key is unknown or has expired.
+func (ks *Keys) find(key string, uptime task.Millis) task.JobID {
+	if i, known := ks.at[key]; known && ks.table.At(i).Until > uptime {
+		return ks.table.At(i).Job
+	}
+	return ""
+}
+
+// add records that a shard with this key has succeeded. The record expires after window, or after a default time if window is 0.
+func (ks *Keys) add(key string, job task.JobID, uptime, window task.Millis) {
+	ks.forget(key)
+	if ks.table.Len() >= maxKeyPlaces || ks.ends.Len() > 2*len(ks.at)+1000 {
+		ks.renumber()
+	}
+	p := keyRecord{Key: key, Job: job, Until: uptime + cmp.Or(max(window, 0), defaultWindow)}
+	ks.indexOne(ks.table.Len(), &p)
+	ks.table.Push(p)
+}
+
+func (ks *Keys) forget(key string) {
+	if i, known := ks.at[key]; known {
+		ks.weight -= ks.table.At(i).weight()
+		delete(ks.at, key)
+		ks.table.Delete(i)
+	}
+}
+
+// forgetOwn deletes a deduplication key if the given job recorded it, so that a retry of that job runs the shard again.
+func (ks *Keys) forgetOwn(key string, job task.JobID) {
+	if i, known := ks.at[key]; known && ks.table.At(i).Job == job {
+		ks.forget(key)
+	}
+}
+
+// purge deletes expired shard deduplication keys.
+func (ks *Keys) purge(uptime task.Millis) {
+	for n := 0; n < keyPurge; {
+		e, due := ks.ends.Take(int64(uptime))
+		if !due {
+			return
+		}
+		if p := *ks.table.At(e.Place); p.Key != "" && int64(p.Until) == e.At { // ignore the timers of keys that are already deleted
+			ks.forget(p.Key)
+			n++
+		}
+	}
+}
+
+// renumber compacts the table of keys and keeps their order.
+func (ks *Keys) renumber() {
+	old := ks.table
+	ks.table = cow.New[keyRecord](0)
+	for _, p := range old.Each {
+		ks.table.Push(p)
+	}
+	ks.index()
+}
+
+// index rebuilds the lookup indexes from the stored shard keys.
+func (ks *Keys) index() {
+	ks.at = map[string]int{}
+	ks.ends = ready.Timers{}
+	ks.weight = 0
+	for i, p := range ks.table.Each {
+		ks.indexOne(i, &p)
+	}
+}
+
+func (ks *Keys) indexOne(place int, p *keyRecord) {
+	ks.at[p.Key] = place
+	ks.weight += p.weight()
+	ks.ends.Add(ready.Entry{At: int64(p.Until), Place: place})
+}
+
+// skipIfDone skips a pending shard if a shard with the same deduplication key has succeeded. It returns that shard's job, or "".
+func (e stageEdit) skipIfDone(k int) task.JobID {
+	if e.s.Keys.Len() == 0 || e.spec.ShardKey == "" {
+		return ""
+	}
+	by := e.s.Keys.find(e.j.ShardKey(e.i, k), e.s.Uptime)
+	if by != "" {
+		shard := e.shard(k)
+		shard.sh.Due = 0
+		shard.move(task.ShardSucceeded)
+		e.st.ready.Remove(k)
+		shard.change(func(x *Extra) {
+			x.SkippedBy = by
+			x.dropCheckpoint()
+			x.Writes = nil
+			x.Saved = nil
+		})
+	}
+	return by
+}
+
+// skipDoneShards skips all ready shards of the stage whose deduplication keys show that their work is already done.
+func (e stageEdit) skipDoneShards() {
+	if e.s.Keys.Len() == 0 || e.spec.ShardKey == "" {
+		return
+	}
+	var g skipGroup
+	for k := e.j.NextReady(e.i, 0); k >= 0; k = e.j.NextReady(e.i, k+1) {
+		if by := e.skipIfDone(k); by != "" {
+			g.add(e, k, by)
+		}
+	}
+	g.flush(e)
+}
+
+// skipGroup collects skipped shards for a single audit event. They were skipped because the same earlier job had already done
+// their work.
+type skipGroup struct {
+	by     task.JobID
+	shards []int
+}
+
+func (g *skipGroup) add(e stageEdit, shard int, by task.JobID) {
+	if by != g.by {
+		g.flush(e)
+	}
+	g.by, g.shards = by, append(g.shards, shard)
+}
+
+func (g *skipGroup) flush(e stageEdit) {
+	if len(g.shards) > 0 {
+		e.emit(task.EventShardSkip, task.Event{Shards: task.FormatRanges(g.shards), Reason: "the same shard_key succeeded in job " + string(g.by)})
+	}
+	g.shards = nil
+}
+
+// This file keeps shard_key from hiding unfinished work. A skipped shard normally gives a shards.from stage no items, because the job that
+// ran the shard has also run those items. If that job ends before it has finished them, they are stored with the shard's key as its backlog.
+// The next job that skips the shard takes them over.
+
+// keepingBacklogs is the feature that keys have backlogs, and that a shards.from stage succeeds if all shards before it were skipped.
+var keepingBacklogs = task.Feature{Level: 11}
+
+// backlog holds the lines of a shard's output that a later stage has not finished. It stays when it has become empty, so that a retry of
+// an old job does not repeat them.
+type backlog struct {
+	Stage string     // the name of the later stage
+	Job   task.JobID // the last job that has had the lines. No other job gets them while it runs
+	Lines string
+	// The jobs that have lost the lines to a later one have a Job.Seq from FormerStart up to FormerEnd, which is not included.
+	FormerStart, FormerEnd int
+
+	Excuses []excuse `wire:"later"` // one for each line; level 12
+}
+
+func (b backlog) weight() int64 {
+	return int64(len(b.Stage)+len(b.Job)+len(b.Lines)+len(b.Excuses)) + 4*itemSize
+}
+
+// backlogs holds the backlogs of one key. It is never changed, because snapshots share it.
+type backlogs struct{ List []backlog }
+
+func (bs *backlogs) all() []backlog {
+	if bs == nil {
+		return nil
+	}
+	return bs.List
+}
+
+// backlog returns the backlog of a key for a later stage.
+func (ks *Keys) backlog(key, stage string, uptime task.Millis) (b backlog, exists bool) {
+	if ks.find(key, uptime) == "" {
+		return backlog{}, false
+	}
+	all := ks.table.At(ks.at[key]).Backlogs.all()
+	i := slices.IndexFunc(all, func(b backlog) bool { return b.Stage == stage })
+	if i < 0 {
+		return backlog{}, false
+	}
+	return all[i], true
+}
+
+// setBacklog adds or replaces a backlog of a stored key.
+func (ks *Keys) setBacklog(key string, b backlog) {
+	record := ks.table.Write(ks.at[key])
+	ks.weight -= record.weight()
+	others := slices.DeleteFunc(slices.Clone(record.Backlogs.all()), func(old backlog) bool { return old.Stage == b.Stage })
+	record.Backlogs = &backlogs{append(others, b)}
+	ks.weight += record.weight()
+}
+
+// level returns the level that the backlogs of the keys need, or 0.
+func (ks *Keys) level() (level int) {
+	for _, record := range ks.table.Each {
+		if record.Backlogs != nil {
+			level = keepingBacklogs.Level
+		}
+		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Excuses) > 0 }) {
+			return excusingItems.Level
+		}
+	}
+	return level
+}
+
+// takeBacklog adds the lines that a skipped shard of the earlier stage gives this stage to its list.
+func (e stageEdit) takeBacklog(key string, list *excusedList, finder *excuseFinder) {
+	b, _ := e.s.Keys.backlog(key, e.spec.Name, e.s.Uptime)
+	if b.Lines == "" {
+		return
+	}
+	holder := e.s.Jobs.Get(b.Job)
+	belongsToUnfinishedJob := b.Job != e.j.ID && holder != nil && !holder.State.Final()
+	if belongsToUnfinishedJob {
+		return
+	}
+	items := splitItems(b.Lines)
+	excuses := finder.ofBacklog(key, b)
+	for _, item := range items {
+		list.add(excuses[item], item)
+	}
+	if finder != nil { // a backlog of level 11 is about to forget the job that may have tolerated its lines
+		b.Excuses = task.Map(items, func(item string) excuse { return excuses[item] })
+	}
+	if holder != nil && b.Job != e.j.ID {
+		b.addFormer(holder.Seq)
+	}
+	b.Job = e.j.ID
+	e.s.Keys.setBacklog(key, b)
+}
+
+func (b *backlog) addFormer(seq int) {
+	if b.FormerEnd == 0 || seq < b.FormerStart {
+		b.FormerStart = seq
+	}
+	b.FormerEnd = max(b.FormerEnd, seq+1)
+}
+
+// checkBacklogs returns an error if a retry would repeat items that another job has taken over. plan is that of the retry.
+func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Problem {
+	sparesRunningJobs := c.rerunsByNumber() && s.Nodes.allHave(task.RerunByNumber)
+	if (c.All || c.recreatesFiles(j)) && !sparesRunningJobs { // these ask for finished work to be done again
+		return nil
+	}
+	repeatsItems := false // in this stage or after it
+	for later := len(j.Stages) - 1; later >= 0; later-- {
+		spec := &j.Spec.Stages[later]
+		if spec.ShardsFrom == "" {
+			continue
+		}
+		repeatsItems = repeatsItems || plan[later] != retryNothing
+		if !repeatsItems {
+			continue
+		}
+		for _, other := range s.backlogsTakenBy(j, later) {
+			if !sparesRunningJobs {
+				return problemf(task.ErrConflict, "Run the job again instead. It does only what is unfinished.",
+					"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", other, spec.Name, j.ID)
+			}
+			if taker := s.Jobs.Get(other); taker != nil && !taker.State.Final() {
+				return problemf(task.ErrConflict, "Wait for that job first: "+paste.Command("lanjobs wait %s", other),
+					"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice at once", other, spec.Name, j.ID)
+			}
+		}
+	}
+	return nil
+}
+
+// backlogsTakenBy returns the job that has taken over each backlog of a job's shards.from stage, as far as one has.
+func (s *State) backlogsTakenBy(j *Job, later int) (takers []task.JobID) {
+	spec := &j.Spec.Stages[later]
+	from, _ := source(&j.Spec.Spec, spec)
+	for k := range j.Stages[from].Len() {
+		b, _ := s.Keys.backlog(j.ShardKey(from, k), spec.Name, s.Uptime)
+		isFormer := b.FormerStart <= j.Seq && j.Seq < b.FormerEnd && b.Job != j.ID
+		if isFormer && j.Shard(from, k).State == task.ShardSucceeded {
+			takers = append(takers, b.Job)
+		}
+	}
+	return takers
+}
+
+// settleBacklogs notes with each key of an ended job which lines of its shard are unfinished.
+func (e jobEdit) settleBacklogs() {
+	for later := range e.j.Stages {
+		spec := &e.j.Spec.Stages[later]
+		if spec.ShardsFrom == "" {
+			continue
+		}
+		from, output := source(&e.j.Spec.Spec, spec)
+		isKeyed := e.j.Spec.Stages[from].ShardKey != "" && output != ""
+		if !isKeyed || !e.s.Nodes.allHave(keepingBacklogs) {
+			continue
+		}
+		finished := e.s.finishedItems(e.j, later)
+		finder := e.s.newExcuseFinder()
+		for k := range e.j.Stages[from].Len() {
+			if e.j.Shard(from, k).State == task.ShardSucceeded {
+				e.settleBacklog(e.j.ShardKey(from, k), later, e.s.unfinishedItems(e.j, later, k, finished), finder)
+			}
+		}
+	}
+}
+
+// settleBacklog stores the unfinished lines of one key for a later stage.
+func (e jobEdit) settleBacklog(key string, later int, lines []string, finder *excuseFinder) {
+	keys, stage := &e.s.Keys, e.j.Spec.Stages[later].Name
+	b, exists := keys.backlog(key, stage, e.s.Uptime)
+	b.Stage = stage
+	b.Excuses = finder.after(e.j.ID, key, b, lines)
+	b.Lines = strings.Clone(strings.Join(lines, "\n")) // one line alone would keep the whole output in memory
+	if exists {
+		keys.setBacklog(key, b)
+		return
+	}
+	if len(lines) == 0 || keys.find(key, e.s.Uptime) != e.j.ID {
+		return
+	}
+	b.Job = e.j.ID
+	if e.s.checkSpace(b.weight()) != nil {
+		keys.forget(key) // the shard runs again, and makes the lines anew
+		return
+	}
+	keys.setBacklog(key, b)
+}
+
+// finishedItems returns the items of a shards.from stage that have succeeded, together with all items that further stages get from them.
+func (s *State) finishedItems(j *Job, stage int) map[string]bool {
+	st := &j.Stages[stage]
+	isFinished := make([]bool, st.Len())
+	for k := range isFinished {
+		isFinished[k] = st.At(k).State == task.ShardSucceeded
+	}
+	for _, later := range j.stagesFedBy(stage) {
+		finished := s.finishedItems(j, later)
+		for k := range isFinished {
+			isFinished[k] = isFinished[k] && len(s.unfinishedItems(j, later, k, finished)) == 0
+		}
+	}
+	finished := map[string]bool{}
+	for k := range isFinished {
+		for _, item := range j.itemsOfShard(stage, k) {
+			wasFinished, isRepeated := finished[item]
+			finished[item] = isFinished[k] && (wasFinished || !isRepeated)
+		}
+	}
+	return finished
+}
+
+// unfinishedItems returns the items that a successful shard gives a later stage, except those in finished.
+func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bool) []string {
+	spec, st := &j.Spec.Stages[later], &j.Stages[later]
+	from, output := source(&j.Spec.Spec, spec)
+	sh := j.Shard(from, shard)
+	b, hasBacklog := s.Keys.backlog(j.ShardKey(from, shard), spec.Name, s.Uptime)
+	var items []string
+	switch {
+	case hasBacklog:
+		items = splitItems(b.Lines)
+	case st.State == task.StageSkipped && !st.Broken: // it is for a failure, and there was none
+	case output == "":
+		items = task.Map(sh.Results(), func(f task.File) string { return f.Name })
+	default:
+		items, _ = sh.outputItems(output)
+	}
+	return slices.DeleteFunc(items, func(item string) bool { return finished[item] })
+}
+
+// stagesFedBy returns the stages that take their shards from a stage.
+func (j *Job) stagesFedBy(stage int) (fed []int) {
+	for later := stage + 1; later < len(j.Stages); later++ {
+		from, _ := source(&j.Spec.Spec, &j.Spec.Stages[later])
+		if from == stage {
+			fed = append(fed, later)
+		}
+	}
+	return fed
+}
+
+// itemsOfShard returns the item of a shard, or those of its batch. Its stage must have a list.
+func (j *Job) itemsOfShard(stage, shard int) []string {
+	r := j.positionsOf(stage, shard)
+	return j.Items(stage)[r.Start:r.End]
+}
+
+// This file keeps a failure that success.at_least has tolerated from failing later jobs. The item stays in the backlog of its key and runs
+// again, but with an excuse: it counts only if it succeeds. Otherwise one dead link among two new ones would fail every night's job.
+
+// excusingItems is the feature that backlogs and stages store excuses.
+var excusingItems = task.Feature{Level: 12}
+
+// excuse says which failures of an item do not count. Each value includes the one before. The numbers are stored.
+type excuse uint8
+
+const (
+	noExcuse      excuse = iota
+	excusedHere          // this stage has tolerated its failure
+	excusedOnward        // it has succeeded here, and runs again only for a tolerated failure in a later stage. Its own items inherit this
+)
+
+// excusedList is the list of a shards.from stage, with an excuse for each item.
+type excusedList struct {
+	items   []string
+	excuses []excuse
+}
+
+func (l *excusedList) add(x excuse, items ...string) {
+	l.items = append(l.items, items...)
+	for range items {
+		l.excuses = append(l.excuses, x)
+	}
+}
+
+// storedExcuses returns the value for Stage.Excuses.
+func (l *excusedList) storedExcuses() []excuse {
+	if len(l.excuses) == 0 || slices.Max(l.excuses) == noExcuse {
+		return nil
+	}
+	return l.excuses
+}
+
+// excusesOfShard returns the excuses of a shard's items, or nil if its stage has none.
+func (j *Job) excusesOfShard(stage, shard int) []excuse {
+	all := j.Stages[stage].Excuses
+	if len(all) == 0 {
+		return nil
+	}
+	r := j.positionsOf(stage, shard)
+	if r.Start < 0 || r.Start >= r.End || r.End > int64(len(all)) { // only in a damaged snapshot
+		return nil
+	}
+	return all[r.Start:r.End]
+}
+
+// excusedItems counts the items of a shard whose failure does not count.
+func (j *Job) excusedItems(stage, shard int) (n int64) {
+	for _, x := range j.excusesOfShard(stage, shard) {
+		if x != noExcuse {
+			n++
+		}
+	}
+	return n
+}
+
+// passedExcuse returns the excuse of the items that a shard gives a later stage. A batch does not say which of its items has made a line, so
+// all of them must pass one on.
+func (j *Job) passedExcuse(stage, shard int) excuse {
+	own := j.excusesOfShard(stage, shard)
+	if len(own) > 0 && slices.Min(own) == excusedOnward {
+		return excusedOnward
+	}
+	return noExcuse
+}
+
+// excuseFinder finds the excuses of backlogs. It reads each stage once, however many keys there are.
+type excuseFinder struct {
+	s      *State
+	earned map[stageOfJob]map[string]excuse
+}
+
+type stageOfJob struct {
+	job   task.JobID
+	stage string
+}
+
+// newExcuseFinder returns nil below the level of excusingItems.
+func (s *State) newExcuseFinder() *excuseFinder {
+	if !s.Nodes.allHave(excusingItems) {
+		return nil
+	}
+	return &excuseFinder{s, map[stageOfJob]map[string]excuse{}}
+}
+
+// ofBacklog returns the excuses of a key's backlog, by item. Level 11 has stored none, so the first and the last job that have had its lines
+// are asked, if they still exist.
+func (f *excuseFinder) ofBacklog(key string, b backlog) map[string]excuse {
+	if f == nil || b.Lines == "" {
+		return nil
+	}
+	excuses := map[string]excuse{}
+	first := f.s.Keys.find(key, f.s.Uptime)
+	for i, item := range splitItems(b.Lines) {
+		if i < len(b.Excuses) {
+			excuses[item] = b.Excuses[i]
+		} else {
+			excuses[item] = max(f.earnedIn(first, b.Stage)[item], f.earnedIn(b.Job, b.Stage)[item])
+		}
+	}
+	return excuses
+}
+
+// after returns the value for backlog.Excuses, when a job has ended and some lines of a backlog are left.
+func (f *excuseFinder) after(job task.JobID, key string, b backlog, left []string) []excuse {
+	if f == nil || len(left) == 0 {
+		return nil
+	}
+	old := f.ofBacklog(key, b)
+	earned := f.earnedIn(job, b.Stage)
+	return task.Map(left, func(item string) excuse { return max(old[item], earned[item]) })
+}
+
+// earnedIn returns the excuses that a stage of a job gives its unfinished items, by item. A job that is deleted gives none.
+func (f *excuseFinder) earnedIn(job task.JobID, name string) map[string]excuse {
+	earned, isKnown := f.earned[stageOfJob{job, name}]
+	j := f.s.Jobs.Get(job)
+	if isKnown || j == nil {
+		return earned
+	}
+	stage := j.Spec.Stage(name)
+	if stage < 0 || j.Spec.Stages[stage].ShardsFrom == "" {
+		return nil
+	}
+	earned = map[string]excuse{}
+	for k, x := range f.earnedByShards(j, stage) {
+		for _, item := range j.itemsOfShard(stage, k) {
+			other, isRepeated := earned[item]
+			if !isRepeated || x < other {
+				earned[item] = x
+			}
+		}
+	}
+	f.earned[stageOfJob{job, name}] = earned
+	return earned
+}
+
+// earnedByShards returns the excuse that each shard of a stage has earned. A successful one needs an excuse for all that later stages have
+// not finished of it.
+func (f *excuseFinder) earnedByShards(j *Job, stage int) []excuse {
+	st := &j.Stages[stage]
+	earned := make([]excuse, st.Len())
+	for k := range earned {
+		if st.At(k).State == task.ShardSucceeded {
+			earned[k] = excusedOnward
+		} else if st.State == task.StagePartial {
+			earned[k] = excusedHere
+		}
+	}
+	for _, later := range j.stagesFedBy(stage) {
+		finished := f.s.finishedItems(j, later)
+		excuses := f.earnedIn(j.ID, j.Spec.Stages[later].Name)
+		counts := func(item string) bool { return excuses[item] == noExcuse }
+		for k := range earned {
+			if earned[k] == excusedOnward && slices.ContainsFunc(f.s.unfinishedItems(j, later, k, finished), counts) {
+				earned[k] = noExcuse
+			}
+		}
+	}
+	return earned
+}
+
+// storesExcuses reports whether the job has something that needs excusingItems.
+func (j *Job) storesExcuses() bool {
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Excuses) > 0 })
+}

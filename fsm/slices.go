@@ -1,0 +1,36 @@
+package fsm
+
+import (
+	"slices"
+)
+
+// Snapshots and readers share the slices of the replicated state. The functions in this file therefore never modify their input.
+
+// appendBounded appends v to a list and drops the oldest elements above the limit.
+func appendBounded[T any](list []T, v T, limit int) []T {
+	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
+}
+
+// replaced returns a copy of a list in which the record at index i is replaced by a changed copy.
+func replaced[T any](list []*T, i int, change func(*T)) []*T {
+	list = slices.Clone(list)
+	list[i] = new(*list[i])
+	change(list[i])
+	return list
+}
+
+// without returns a copy of a list without the elements for which drop returns true.
+func without[T any](list []T, drop func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(list), drop)
+}
+
+// withoutIndex returns a copy of a list without the element at index i.
+func withoutIndex[T any](list []T, i int) []T { return slices.Concat(list[:i], list[i+1:]) }
+
+// findFirst returns the first record that matches, or nil.
+func findFirst[T any](list []*T, match func(*T) bool) *T {
+	if i := slices.IndexFunc(list, match); i >= 0 {
+		return list[i]
+	}
+	return nil
+}
