@@ -17,7 +17,7 @@
 // The node records each start and the beginning of each shutdown (crashes.go), so a slow shutdown is no crash. Nodes inside `lanjobs run`
 // do not count. The node sends the count when it registers, and resets it when the leader accepts. It also sends how many crashes it has
 // had in a row. A clean stop, a loss of power, or ten minutes without a crash end the row. After three in a row the ledger marks the node
-// as unstable, and it gets no work for a while (fsm/crashes.go).
+// as unstable, and it gets no work for a while (fsm/nodes.go).
 //
 // It also records in which boot of its machine it starts (boots.go). The leader learns from that whether the machine has restarted.
 //
