@@ -629,7 +629,7 @@ func (m *model) report(c *Report) (bool, string) {
 			if !r.FilesFollow && sh.coming == r.Fence {
 				sh.coming = 0
 			}
-		case sh != nil && sh.state == "pending" && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
+		case sh != nil && sh.state == "pending" && r.Fence != 0 && sh.fence == r.Fence && r.Outcome.End == task.EndExited && r.Outcome.ExitCode == 0 && m.pinned(ref) == c.Node:
 			sh.state, sh.due, sh.data, sh.earlier = "done", 0, "", mEarlier{}
 			sh.coming = 0
 			m.addUsage(c.Node, r)
