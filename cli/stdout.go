@@ -28,6 +28,12 @@ func isLog(stdout, stderr *os.File) bool {
 	if null, err := os.Stat(os.DevNull); err == nil && os.SameFile(out, null) {
 		return true
 	}
-	diagnostics, err := stderr.Stat()
-	return err == nil && os.SameFile(out, diagnostics)
+	return isSameStream(stdout, stderr)
+}
+
+// isSameStream reports whether two streams lead to one file or pipe, as after 2>&1. Windows gives pipes no identity, so there all are the same.
+func isSameStream(a, b *os.File) bool {
+	infoOfA, errOfA := a.Stat()
+	infoOfB, errOfB := b.Stat()
+	return errOfA == nil && errOfB == nil && os.SameFile(infoOfA, infoOfB)
 }

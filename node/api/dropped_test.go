@@ -47,6 +47,24 @@ func TestJobHasOneWarningAboutFilesThatItDoesNotMeanToDrop(t *testing.T) {
 	}
 }
 
+func TestFilesThatMayBeLostAreADoubtAndNoWarning(t *testing.T) {
+	c := newCluster(t)
+	for _, n := range c.state.Nodes.Members() {
+		info := n.Info
+		info.Level = task.ReportedWarnings.Level
+		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
+	}
+	id := c.submit("name: work\nrun: x\n")
+	fence := c.grant("n3", id, 0, 0)[0]
+	c.confirm("n3", fence)
+	doubt := []task.Warning{{Kind: warning.MayBeLost, Name: "a.txt is gone"}}
+	c.do(0, &fsm.Report{Node: "n3", Ended: []task.Report{{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndExited}, Warnings: doubt}}})
+	j := c.jobs("").Items[0]
+	if len(j.Warnings) > 0 || len(j.Doubts) != 1 || !strings.Contains(j.Doubts[0], "a.txt is gone") {
+		t.Errorf("got the warnings %q and the doubts %q, want only a doubt about a.txt", j.Warnings, j.Doubts)
+	}
+}
+
 func TestJobShowsReportedWarningsOfAnyKind(t *testing.T) {
 	c := newCluster(t)
 	for _, n := range c.state.Nodes.Members() {

@@ -57,6 +57,15 @@ func (l fileLoss) warnings() []task.Warning {
 	return []task.Warning{{Kind: warning.Overwritten, Name: string(l)}}
 }
 
+// doubts returns the note about files that may be lost. The job keeps only the first of a stage, so the node's log gets each.
+func (c *containers) doubts(a *attempt, fate container.Fate) []task.Warning {
+	if fate.MayBeLost == "" {
+		return nil
+	}
+	c.runner.log.Info("files may be lost with a container", "job", a.assignment.Job, "shard", a.assignment.Shard, "detail", fate.MayBeLost)
+	return []task.Warning{{Kind: warning.MayBeLost, Name: fate.MayBeLost}}
+}
+
 // judge fails an attempt permanently after a loss, however it has ended. Another attempt would find no files, and succeed.
 func (l fileLoss) judge(o task.Outcome) task.Outcome {
 	if l == "" {

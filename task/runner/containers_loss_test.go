@@ -4,10 +4,12 @@ package runner
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/format/warning"
 	"lanjobs/task/runner/container/podmantest"
 )
 
@@ -36,7 +38,12 @@ func containerOverwritesFiles(t *testing.T, _ *podmantest.Podman) {
 			b.awaitReady(x)
 			b.r.Stop(x, task.StopDrain, task.Hour)
 		}
-		o := b.exit(x).Outcome
+		e := b.exit(x)
+		isDoubt := func(w task.Warning) bool { return w.Kind == warning.MayBeLost && strings.HasSuffix(w.Name, "2.txt") }
+		if strings.HasPrefix(name, "scratch") && !slices.ContainsFunc(e.Warnings, isDoubt) {
+			t.Errorf("%s: got the warnings %+v, want a doubt about 2.txt", name, e.Warnings)
+		}
+		o := e.Outcome
 		want := task.VerdictSucceeded
 		if c.isLoss {
 			want = task.VerdictPermanent

@@ -167,6 +167,9 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	for _, warning := range j.Warnings {
 		a.Fact("warning", screen.OneLine(warning))
 	}
+	for _, doubt := range j.Doubts {
+		a.Fact("note", screen.OneLine(doubt))
+	}
 	if c.Screen.OutTTY { // a script keeps the lines that it knows
 		a.Fact("cancelled", screen.Optional("by %s", j.CancelledBy))
 	}

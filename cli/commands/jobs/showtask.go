@@ -40,7 +40,8 @@ func (d *taskDetails) areWanted() bool {
 	case s.Format == "name":
 		return false
 	}
-	return s.OutTTY || !s.Quiet && !s.Watching
+	readsNotes := s.ErrTTY || s.ErrJoinsOut || s.Verbose // otherwise cron would mail them for a script that only reads the row
+	return s.OutTTY || readsNotes && !s.Quiet && !s.Watching
 }
 
 // addTo adds the details of a task to an answer, and its live facts to the task itself. A script reads a heading and one row from

@@ -31,8 +31,6 @@ const (
 
 // Advice says what a line lacks to run a script as sbatch would.
 type Advice struct {
-	// IsWrong means that the results would differ. Otherwise only limits are missing, or the script may be right as it is.
-	IsWrong bool
 	Ignored []string // the options of the header that the line could express, but does not
 	Empty   []string // the variables that the script needs, and nobody sets
 
@@ -57,7 +55,6 @@ func (s *Script) Advise(line Line) *Advice {
 	if s.hasOwnIndex(line) {
 		a.Empty = slices.DeleteFunc(a.Empty, func(name string) bool { return name == IndexVar })
 	}
-	a.IsWrong = slices.ContainsFunc(a.Empty, func(name string) bool { return slices.Contains(s.uses.essential, name) })
 	tasks := s.adviseArray(a, line)
 	s.adviseName(a, line)
 	s.adviseLimits(a, line)
@@ -93,15 +90,6 @@ func (s *Script) hasOwnIndex(line Line) bool {
 	return s.isSet(IndexVar, line) || isAlwaysGuarded && slices.ContainsFunc(s.uses.fallbacks, hasValue)
 }
 
-// mayDoWithoutIndex reports whether the script may be right without an index, although its text does not prove it.
-func (s *Script) mayDoWithoutIndex(line Line) bool {
-	if s.isSh {
-		return s.uses.worksWithoutIndex
-	}
-	readsShard := line.Tasks == Numbered && strings.Contains(s.text, "LANJOBS_SHARD")
-	return readsShard || s.getsArgs(line)
-}
-
 // exampleArray stands for an array that was given on the command line of sbatch.
 var exampleArray = array{indexes: []int{1, 2, 3, 4}}
 
@@ -115,7 +103,6 @@ func (s *Script) adviseArray(a *Advice, line Line) array {
 	}
 	if hasArray {
 		a.Ignored = append(a.Ignored, option{"array", value}.String())
-		a.IsWrong = a.IsWrong || !s.mayDoWithoutIndex(line)
 	}
 	switch {
 	case line.Tasks == EachLine:

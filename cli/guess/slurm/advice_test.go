@@ -41,28 +41,28 @@ func TestOptionsBecomeFlags(t *testing.T) {
 	}
 }
 
-func TestOnlyWrongResultsGetAWarning(t *testing.T) {
-	const warning, note, nothing = "a warning", "a note", "nothing"
+func TestOnlyAScriptThatLacksSomethingGetsANote(t *testing.T) {
+	const note, nothing = "a note", "nothing"
 	const array = "#SBATCH --array=1-4\n"
 	for _, c := range []struct{ command, script, want string }{
-		{"./x", array, warning},
-		{"nice -n 5 bash -eo pipefail x", array, warning},
-		{"sh -c ./x", array, warning},
-		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-1}", warning},
-		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-$1}", warning},
-		{"./x", array + `d=a; if [ -n "$SLURM_ARRAY_TASK_ID" ]; then echo $d; fi`, warning},
-		{"./x", "echo $((SLURM_ARRAY_TASK_ID - 1))", warning},
-		{"./x", "echo ${a[SLURM_ARRAY_TASK_ID]}", warning},
-		{"./x", `[ "$SLURM_ARRAY_TASK_ID" -eq 1 ] && echo`, warning},
-		{"./x", "cd $SLURM_SUBMIT_DIR", warning},
-		{"sh -c echo$SLURM_ARRAY_TASK_ID", "", warning},
+		{"./x", array, note},
+		{"nice -n 5 bash -eo pipefail x", array, note},
+		{"sh -c ./x", array, note},
+		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-1}", note},
+		{"./x", array + "echo ${SLURM_ARRAY_TASK_ID:-$1}", note},
+		{"./x", array + `d=a; if [ -n "$SLURM_ARRAY_TASK_ID" ]; then echo $d; fi`, note},
+		{"./x", "echo $((SLURM_ARRAY_TASK_ID - 1))", note},
+		{"./x", "echo ${a[SLURM_ARRAY_TASK_ID]}", note},
+		{"./x", `[ "$SLURM_ARRAY_TASK_ID" -eq 1 ] && echo`, note},
+		{"./x", "cd $SLURM_SUBMIT_DIR", note},
+		{"sh -c echo$SLURM_ARRAY_TASK_ID", "", note},
 		{"./x", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}", note},
-		{"./x", array + ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", warning},
-		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then SLURM_ARRAY_TASK_ID=1; mkdir -p d; fi`, warning},
-		{"./x", array + `[ -n "$SLURM_ARRAY_TASK_ID" ] || export SLURM_ARRAY_TASK_ID="1"`, warning},
-		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then i=1; else i=$SLURM_ARRAY_TASK_ID; fi; fit $i`, warning},
-		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then echo no index; exit; fi`, warning},
-		{"./x", array + `if [ -n "$SLURM_ARRAY_TASK_ID" ]; then for i in a b; do fit $i; done; fi`, warning},
+		{"./x", array + ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", note},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then SLURM_ARRAY_TASK_ID=1; mkdir -p d; fi`, note},
+		{"./x", array + `[ -n "$SLURM_ARRAY_TASK_ID" ] || export SLURM_ARRAY_TASK_ID="1"`, note},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then i=1; else i=$SLURM_ARRAY_TASK_ID; fi; fit $i`, note},
+		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then echo no index; exit; fi`, note},
+		{"./x", array + `if [ -n "$SLURM_ARRAY_TASK_ID" ]; then for i in a b; do fit $i; done; fi`, note},
 		{"./x", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then for i in 1 2 3 4; do echo $i; done; else echo $SLURM_ARRAY_TASK_ID; fi`, note},
 		{"./x", array + `if [[ -v SLURM_ARRAY_TASK_ID ]]; then fit $SLURM_ARRAY_TASK_ID; else fit --all; fi`, note},
 		{"./x", array + `if [ ! -z "$SLURM_ARRAY_TASK_ID" ]; then i=$SLURM_ARRAY_TASK_ID; else i=$(seq 4); fi`, note},
@@ -71,16 +71,16 @@ func TestOnlyWrongResultsGetAWarning(t *testing.T) {
 		{"./x", `echo "job $SLURM_JOB_ID" >&2; echo 42`, note},
 		{"./x", `printf '%s\n' $SLURM_NTASKS 2>/dev/null; fit ${SLURM_NTASKS:-1}`, note},
 		{"./x", `{ echo $SLURM_JOB_ID >/dev/stderr; fit; } >out`, note},
-		{"./x", `echo $SLURM_ARRAY_TASK_ID`, warning},
-		{"./x", `echo $SLURM_JOB_ID; fit $SLURM_JOB_ID`, warning},
-		{"./x", `echo $SLURM_JOB_ID >out`, warning},
-		{"./x", `{ echo $SLURM_JOB_ID; } >out`, warning},
-		{"./x", `echo 42 >out.$SLURM_JOB_ID`, warning},
-		{"./x", `echo $SLURM_JOB_ID | fit`, warning},
-		{"./x", `a=$(echo $SLURM_JOB_ID)`, warning},
-		{"./x", `echo "$(fit $SLURM_JOB_ID)"`, warning},
-		{"./x", `echo $(($SLURM_JOB_ID % 1000))`, warning},
-		{"./x", `printf -v a %s $SLURM_JOB_ID`, warning},
+		{"./x", `echo $SLURM_ARRAY_TASK_ID`, note},
+		{"./x", `echo $SLURM_JOB_ID; fit $SLURM_JOB_ID`, note},
+		{"./x", `echo $SLURM_JOB_ID >out`, note},
+		{"./x", `{ echo $SLURM_JOB_ID; } >out`, note},
+		{"./x", `echo 42 >out.$SLURM_JOB_ID`, note},
+		{"./x", `echo $SLURM_JOB_ID | fit`, note},
+		{"./x", `a=$(echo $SLURM_JOB_ID)`, note},
+		{"./x", `echo "$(fit $SLURM_JOB_ID)"`, note},
+		{"./x", `echo $(($SLURM_JOB_ID % 1000))`, note},
+		{"./x", `printf -v a %s $SLURM_JOB_ID`, note},
 		{"./x 3", array + ": ${SLURM_ARRAY_TASK_ID:=$1}", nothing},
 		{"./x 3", array + `if [ -z "$SLURM_ARRAY_TASK_ID" ]; then SLURM_ARRAY_TASK_ID=$1; fi`, nothing},
 		{"./x", ": ${SLURM_ARRAY_TASK_ID:=1}; echo $SLURM_ARRAY_TASK_ID", nothing},
@@ -100,9 +100,7 @@ func TestOnlyWrongResultsGetAWarning(t *testing.T) {
 	} {
 		got := nothing
 		for _, s := range ExecutedBy(strings.Fields(c.command), func(string) string { return c.script }) {
-			if a := s.Advise(Line{MayBePipe: true}); a.IsWrong {
-				got = warning
-			} else if a.HasFindings() {
+			if s.Advise(Line{MayBePipe: true}).HasFindings() {
 				got = note
 			}
 		}
@@ -130,29 +128,11 @@ func TestAJobIDThatMayBeANumberGetsNoText(t *testing.T) {
 	}
 }
 
-func TestAScriptInAnotherLanguageMayReadItsShard(t *testing.T) {
-	const header = "#!/usr/bin/env python3\n#SBATCH --array=0-1\n"
-	const fallsBack = header + `print(os.getenv("SLURM_ARRAY_TASK_ID") or os.getenv("LANJOBS_SHARD"))`
-	for _, c := range []struct {
-		script  string
-		tasks   Tasks
-		isWrong bool
-	}{
-		{fallsBack, Numbered, false},
-		{fallsBack, Once, true},
-		{header, Numbered, true},
-	} {
-		if a := Parse("x.py", c.script).Advise(Line{Tasks: c.tasks}); a.IsWrong != c.isWrong {
-			t.Errorf("%+v: %+v", c, a)
-		}
-	}
-}
-
-func TestAConstantIndexInASourcedFileGetsAWarning(t *testing.T) {
+func TestAConstantIndexInASourcedFileGetsANote(t *testing.T) {
 	files := map[string]string{"./x": "#SBATCH --array=1-4\n. ./defaults", "./defaults": ": ${SLURM_ARRAY_TASK_ID:=1}"}
 	found := ExecutedBy([]string{"./x"}, func(name string) string { return files[name] })
-	if a := found[0].Advise(Line{}); !a.IsWrong {
-		t.Errorf("%+v", a)
+	if a := found[0].Advise(Line{}); !a.HasFindings() {
+		t.Errorf("got no findings, want the ignored array: %+v", a)
 	}
 }
 

@@ -11,8 +11,7 @@ type target int
 
 const (
 	toProgram target = iota // also arithmetic and other variables: anything may become of it
-	toFile                  // into a file, or into its name
-	toLog                   // to standard output or error
+	toText                  // into the output, a file or the name of a file
 )
 
 // targets has the target of each read of a variable. One that is missing goes to a program.
@@ -53,13 +52,10 @@ func (t targets) findInStatement(statement *syntax.Stmt, output target) {
 		if !isWriting {
 			continue
 		}
-		t.note(r.Word.Parts, toFile)
-		switch name := source(r.Word); {
-		case r.N != nil && r.N.Value != "1", name == "/dev/stdout":
-		case name == "/dev/stderr", name == "2" && r.Op == syntax.DplOut:
-			output = toLog
-		default:
-			output = toFile
+		t.note(r.Word.Parts, toText)
+		redirectsOutput := (r.N == nil || r.N.Value == "1") && source(r.Word) != "/dev/stdout"
+		if redirectsOutput {
+			output = toText
 		}
 	}
 	if statement.Cmd != nil {

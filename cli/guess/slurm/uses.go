@@ -17,15 +17,13 @@ const varPrefix = "SLURM_"
 type uses struct {
 	read      []string // Slurm's variables, in the order of the text
 	unguarded []string
-	essential []string // those of unguarded that do more than appear in the log
 	passedOn  []string // those that reach arithmetic, a program or another variable
 	tested    []string
 	assigned  []string // all variables that the script sets
 	defaulted []string // those that it sets only if they are empty
 	fallbacks []string // the variables that it reads in the place of a missing index
 
-	worksWithoutIndex bool // it tests the index, and has work to do if there is none
-	targets           targets
+	targets targets
 }
 
 func usesOf(text string) (u uses) {
@@ -33,7 +31,7 @@ func usesOf(text string) (u uses) {
 		file, err := syntax.NewParser(syntax.Variant(grammar)).Parse(strings.NewReader(text), "")
 		if err == nil {
 			u.targets = targets{}
-			u.targets.find(file, toLog)
+			u.targets.find(file, toText)
 			u.walk(file, false)
 			break
 		}
@@ -47,7 +45,6 @@ func (u *uses) walk(root syntax.Node, isGuarded bool) {
 			u.tested = addOnce(u.tested, tested...)
 			if slices.Contains(tested, IndexVar) {
 				u.fallbacks = addOnce(u.fallbacks, readIn(node)...)
-				u.worksWithoutIndex = u.worksWithoutIndex || doesWork(withoutIndex(node))
 			}
 			if !isGuarded {
 				u.walk(node, true)
@@ -79,9 +76,6 @@ func (u *uses) noteRead(name string, to target, isGuarded bool) {
 		return
 	}
 	u.unguarded = addOnce(u.unguarded, name)
-	if to != toLog || name == IndexVar {
-		u.essential = addOnce(u.essential, name)
-	}
 }
 
 func hasDefault(p *syntax.ParamExp) bool {
@@ -182,4 +176,9 @@ func addOnce(list []string, names ...string) []string {
 		}
 	}
 	return list
+}
+
+// isConstantIndex reports whether an assignment sets the index to a number.
+func isConstantIndex(a *syntax.Assign) bool {
+	return a.Name != nil && a.Name.Value == IndexVar && a.Value != nil && count().MatchString(source(a.Value))
 }

@@ -21,6 +21,7 @@ type Screen struct {
 	OutTTY, ErrTTY bool                       // whether standard output and standard error are terminals
 	OutPipe        bool                       // standard output is a pipe, whose reader may print to the terminal
 	OutLog         bool                       // standard output cannot be data: it is discarded, or goes to the same place as standard error
+	ErrJoinsOut    bool                       // standard error goes to the same place as standard output
 	Scripted       bool                       // no interactive shell has started this command, so a program may read the terminal
 	Background     func() bool                // if not nil, reports whether the shell has put this command in the background
 	Size           func() (columns, rows int) // returns the size of the terminal, or zeros if it is unknown

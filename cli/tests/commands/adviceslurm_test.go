@@ -40,11 +40,12 @@ func TestTheLineForASlurmScriptRunsItsArray(t *testing.T) {
 	}
 }
 
-func TestQuietHidesOnlyTheNoteAboutSlurm(t *testing.T) {
+func TestQuietHidesTheNoteAboutSlurm(t *testing.T) {
 	b := newAdviceMachine(t)
 	b.write("fit.sh", arrayScript)
 	b.write("both.sh", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}\n")
-	b.notesOnlyIf(true, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
+	b.notesOnlyIf(true, "lanjobs run --detach -- sh fit.sh", "Slurm")
+	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
 	b.notesOnlyIf(true, "lanjobs run --detach -- sh both.sh", "timeout=1m")
 	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh both.sh", "Slurm")
 	b.write("both.py", "#SBATCH --array=0-1\nprint(os.getenv('SLURM_ARRAY_TASK_ID') or os.getenv('LANJOBS_SHARD'))\n")

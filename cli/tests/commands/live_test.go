@@ -65,6 +65,7 @@ func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
 		`lanjobs exec j7k3q9/segments/9 -- ls -l`, `lanjobs cancel j7k3q9/segments/9`, `48s is left`,
 		`lanjobs retry j7k3q9/segments/9 --dead --update --set stages.segments.timeout=10m\n`}
 	b := measured(t)
+	b.w.Screen.ErrJoinsOut = true
 	b.expect(exit.Done, "show", "transcode/segments/9")
 	mustMatch(t, b.err.String(), want...)
 	mustMatch(t, b.out.String(), `^STAGE.*\nsegments +9 +running.*\n$`) // a script reads a heading and one row
@@ -74,12 +75,21 @@ func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
 	mustMatch(t, b.out.String(), want...)
 }
 
+// Cron mails standard error.
+func TestScriptThatReadsTheRowOfATaskGetsNoNote(t *testing.T) {
+	b := measured(t)
+	b.expect(exit.Done, "show", "transcode/segments/9")
+	if got := b.err.String(); got != "" {
+		t.Errorf("got %q on standard error, want nothing", got)
+	}
+}
+
 func TestShowOfATaskOnWindowsAdvisesDir(t *testing.T) {
 	b := measured(t)
 	for i := range b.api.view.Nodes {
 		b.api.view.Nodes[i].OS = "windows"
 	}
-	b.expect(exit.Done, "show", "transcode/segments/9")
+	b.expect(exit.Done, "show", "-v", "transcode/segments/9")
 	mustMatch(t, b.err.String(), `lanjobs exec j7k3q9/segments/9 -- cmd /c dir`)
 }
 
@@ -98,6 +108,7 @@ func TestOtherFormsAskNoMachine(t *testing.T) {
 	for _, line := range []string{"ps", "ps -o name", "node show nas -o wide", "show transcode", "show transcode -o json", "show transcode --shards",
 		"show transcode/segments/5-9", "show transcode/segments/9 -o name", "show transcode/segments/9 -q", "show transcode/segments/0"} {
 		b := measured(t)
+		b.w.Screen.ErrJoinsOut = true
 		b.api.Refuse = func(r *http.Request) error {
 			if isLive(r) {
 				t.Errorf("%s asks for %s", line, r.URL)

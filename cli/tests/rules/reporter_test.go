@@ -16,7 +16,7 @@ var besideTheReporter = map[string]struct {
 	uses int
 	why  string
 }{
-	"cli/main.go":                           {8, "it describes the real terminal, and prints the final error"},
+	"cli/main.go":                           {9, "it describes the real terminal, and prints the final error"},
 	"cli/command/ask.go":                    {3, "it ends the line of a question"},
 	"cli/commands/nodeadmin/recover.go":     {1, "its question has a table"},
 	"cli/commands/nodeadmin/joininstall.go": {2, "another lanjobs installs the service"},

@@ -7,6 +7,7 @@ import (
 	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/format/warning"
 	"lanjobs/task/policy/repair"
 	"lanjobs/task/spec/jobfile"
 )
@@ -16,6 +17,10 @@ func (v *View) addWarnings(out *apitype.JobView, j *fsm.Job) {
 	for _, w := range shownWarnings(j) {
 		text := v.Why().Warning(j, w)
 		if text == "" {
+			continue
+		}
+		if w.Reported == warning.MayBeLost {
+			out.Doubts = append(out.Doubts, text)
 			continue
 		}
 		out.Warnings = append(out.Warnings, text)

@@ -90,7 +90,7 @@ func TestLossInDoubtIsToldButFailsNoTask(t *testing.T) {
 		shellIn(t, s.workdir, acrossMounts+c.script)
 		left := s.rescue()
 		warns := left.unmounted != "" || left.rescued != ""
-		namesGone := strings.Contains(left.note(), "Gone since it began: "+c.gone+"\n")
+		namesGone := strings.HasSuffix(left.doubt, "Gone since it began: "+c.gone) && !strings.Contains(left.note(), "Gone since")
 		if left.overwritten != nil || warns != c.warns || !namesGone {
 			t.Errorf("%s: %+v", c.script, left)
 		}
@@ -101,8 +101,8 @@ func TestSettingsInTheHomeFolderCauseNoNote(t *testing.T) {
 	s, top := surveyOfScans(t, "")
 	s.home = top + "/scans"
 	shellIn(t, s.workdir, "echo ls >../.history; rm a")
-	if left := s.rescue(); left.overwritten != nil || left.note() != "" {
-		t.Errorf("%+v", left)
+	if left := s.rescue(); left.overwritten != nil || left.doubt != "" || left.note() != "" {
+		t.Errorf("got %+v, want no loss, doubt or note", left)
 	}
 }
 

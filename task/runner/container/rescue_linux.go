@@ -126,9 +126,6 @@ func (l *losses) note() (text string) {
 	if l.rescued != "" {
 		text = "lanjobs: note: the task moved files out of the mounted folders; lanjobs has kept a copy of those that it found, such as " + task.ShowFile(l.rescued) + "\n"
 	}
-	if l.doubt != "" {
-		text += "lanjobs: note: " + l.doubt + "\n"
-	}
 	if l.failure != nil {
 		text += "lanjobs: " + l.failure.Error() + "\n"
 	}
