@@ -39,7 +39,7 @@ func (c *Next) apply(s *State) Result {
 	if problem := checkStored(c.Step.Results, c.Step.Keepers); problem != nil {
 		return Result{Err: problem}
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "request for the next item")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "request for the next item")
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -67,17 +67,17 @@ func (c *Next) apply(s *State) Result {
 		}
 	}
 	x.Pace = cmp.Or(x.Pace, &Pace{s.Clock, at})
-	x.Cursor = max(at+1, x.unstarted(r))
+	x.Cursor = max(at+1, x.firstUnstarted(r))
 	x.HasCursor = true
 	x.SplitWanted = false
-	e.change(func(old *Extra) { *old = x })
+	e.updateExtra(func(old *Extra) { *old = x })
 	e.st.Asked = true
 	e.emit(task.EventShardCursor, task.Event{Reason: strconv.FormatInt(at, 10)})
 	return Result{Range: r, Item: e.j.ItemAt(e.i, at)}
 }
 
-// unstarted returns the first position of a shard's range that its task has not started, as far as it has told.
-func (x *Extra) unstarted(r task.ShardRange) int64 {
+// firstUnstarted returns the first position of a shard's range that its task has not started, as far as it has told.
+func (x *Extra) firstUnstarted(r task.ShardRange) int64 {
 	if x.HasCursor {
 		return x.Cursor
 	}
@@ -126,13 +126,13 @@ func joinOutputs(earlier, later []task.KV) []task.KV {
 	}))
 }
 
-// finished returns what the finished items of a running attempt have produced.
-func (x *Extra) finished() *Taken { return cmp.Or(x.Taken, &nothingTaken) }
+// finishedItems returns what the finished items of a running attempt have produced.
+func (x *Extra) finishedItems() *Taken { return cmp.Or(x.Taken, &nothingTaken) }
 
 var nothingTaken Taken
 
-// leftItems reports whether the shard's task has not got all its items, so that it cannot have succeeded.
-func (e shardEdit) leftItems() bool {
+// hasUntakenItems reports whether the shard's task has not got all its items, so that it cannot have succeeded.
+func (e shardEdit) hasUntakenItems() bool {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	if taken := e.sh.extra().Taken; taken != nil {
 		return taken.Current+1 < r.End
@@ -140,36 +140,36 @@ func (e shardEdit) leftItems() bool {
 	return e.spec.Size > 0 && !e.spec.TakesAllItems()
 }
 
-// keepFinished moves the items that an unsuccessful attempt has finished into a new shard, which has succeeded. The shard itself starts
+// splitOffFinishedItems moves the items that an unsuccessful attempt has finished into a new shard, which has succeeded. The shard itself starts
 // at the current item from now on, and its earlier failures, which were not about that item, no longer count.
-func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *task.Printed) {
+func (e shardEdit) splitOffFinishedItems(end task.End, verdict task.Verdict, printed *task.Printed) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	x := e.sh.extra()
 	switch {
 	case x.Taken == nil || x.Taken.Current == r.Start:
 		return
-	case !e.mayDivide(): // all items run again
+	case !e.maySplit(): // all items run again
 		e.noteFinishedItemsRepeat(end, task.ShardRange{Start: r.Start, End: x.Taken.Current + 1})
-		e.change(func(x *Extra) {
+		e.updateExtra(func(x *Extra) {
 			x.Saved, x.Outputs = nil, nil
 			x.Reports = mergeFiles(x.Taken.Reports, x.Reports)
 		})
 		return
 	}
-	done := e.divide(task.ShardRange{Start: x.Taken.Current, End: r.End}, task.ShardRange{Start: r.Start, End: x.Taken.Current})
+	done := e.splitRange(task.ShardRange{Start: x.Taken.Current, End: r.End}, task.ShardRange{Start: r.Start, End: x.Taken.Current})
 	e.sh.Fails = 0
 	e.sh.Losses = 0
 	e.sh.Defers = 0
 	if printed != nil && printed.Current != x.Taken.Current { // the node has missed the answer to its last Next
 		printed = nil
 	}
-	printsAgain := e.printsAgain(end, verdict, printed != nil)
+	printsAgain := e.mustRerunForOutput(end, verdict, printed != nil)
 	if printsAgain && e.spec.StartsOnce() {
-		done.failUnprinted()
+		done.failForLostOutput()
 		return
 	}
 	if printsAgain {
-		e.noteFinishedItemsRepeat(end, done.work())
+		e.noteFinishedItemsRepeat(end, done.positions())
 		done.enqueue()
 		return
 	}
@@ -177,7 +177,7 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 	done.sh.Node = e.sh.Node
 	done.sh.Granted = e.sh.Granted
 	done.sh.Ended = e.sh.Ended
-	done.change(func(d *Extra) {
+	done.updateExtra(func(d *Extra) {
 		d.Results = x.Taken.Results
 		d.Untouched = withoutNamesOf(x.Untouched, x.Taken.Results)
 		d.Reports = x.Taken.Reports
@@ -187,13 +187,13 @@ func (e shardEdit) keepFinished(end task.End, verdict task.Verdict, printed *tas
 		d.Printed = printed
 		d.Delivered = x.Delivered
 	})
-	done.move(task.ShardSucceeded)
+	done.setShardState(task.ShardSucceeded)
 	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
 }
 
-// printsAgain reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and
+// mustRerunForOutput reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and
 // the log does not have exactly that. A killed program takes its buffer with it, and what the current item has printed would appear twice.
-func (e shardEdit) printsAgain(end task.End, verdict task.Verdict, outputKnown bool) bool {
+func (e shardEdit) mustRerunForOutput(end task.End, verdict task.Verdict, outputKnown bool) bool {
 	if e.j.Spec.Reader != task.ReaderInOrder || e.j.Stops(e.i) || e.st.Stopping {
 		return false
 	}
@@ -220,10 +220,10 @@ func (e shardEdit) appendAttempt(history []task.AttemptRecord, r task.AttemptRec
 	return slices.Concat(without(dropped, func(a task.AttemptRecord) bool { return !needed[a.Fence] }), newest)
 }
 
-// isolate moves the items after the current one into a new shard, so that they do not fail or wait with it.
-func (e shardEdit) isolate() {
+// isolateCurrentItem moves the items after the current one into a new shard, so that they do not fail or wait with it.
+func (e shardEdit) isolateCurrentItem() {
 	if taken := e.sh.extra().Taken; taken != nil {
-		e.handOver(taken.Current + 1)
+		e.splitOffTail(taken.Current + 1)
 	}
 }
 
@@ -341,7 +341,7 @@ func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 		sh := st.At(k)
 		r, _ := j.RangeOf(stage, k)
 		t.Total += r.Len()
-		if st.waits(sh, now) {
+		if st.isInBackoff(sh, now) {
 			t.Waits += r.Len()
 		}
 		if !sh.State.Leased() || allAtOnce && sh.extra().Taken == nil {
@@ -368,7 +368,7 @@ func (j *Job) lostWork(stage int) (lost, total int64) {
 // Accepted returns the results of a shard that has succeeded, or those of the finished items of a batch that still runs.
 func (sh *Shard) Accepted() []task.File {
 	if sh.State.Leased() {
-		return sh.extra().finished().Results
+		return sh.extra().finishedItems().Results
 	}
 	return sh.Results()
 }
@@ -443,28 +443,28 @@ var tryingEveryItem = task.Feature{Level: 8}
 
 // These numbers change what Apply does, so they are fixed.
 const (
-	shortList     = 200 // a list of up to this many items takes no sample
-	plainHalvings = 16  // how often batches are halved before single items are picked
-	sampleParts   = 48  // the sample has one item of each batch, and one of each of this many parts that were cut from them
+	maxUnsampledItems        = 200 // a list of up to this many items takes no sample
+	bisectionsBeforeSampling = 16  // how often batches are halved before single items are picked
+	sampleParts              = 48  // the sample has one item of each batch, and one of each of this many parts that were cut from them
 )
 
-// halve divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one
+// bisect divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one
 // is alone.
-func (e shardEdit) halve() bool {
+func (e shardEdit) bisect() bool {
 	if e.sh.extra().Taken != nil || !e.spec.TakesAllItems() {
 		return false
 	}
 	r, _ := e.j.RangeOf(e.i, e.k)
-	if e.commandMayBeWrong() && e.st.Len() >= e.batches()+plainHalvings {
-		e.keepOnly(e.pick(r))
+	if e.commandMayBeWrong() && e.st.Len() >= e.initialBatchCount()+bisectionsBeforeSampling {
+		e.shrinkToItem(e.pickSampleItem(r))
 	} else {
-		e.handOver(r.Start + (r.Len()+1)/2)
+		e.splitOffTail(r.Start + (r.Len()+1)/2)
 	}
 	if left, _ := e.j.RangeOf(e.i, e.k); left == r {
 		return false
 	}
 	e.noteRepeat(WarnRanAgain, r)
-	e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
+	e.updateExtra(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
 	return true
 }
 
@@ -486,15 +486,15 @@ func (j *Job) takesSample(stage int) bool {
 		return false
 	}
 	items := j.Span(stage).End
-	return items > shortList && spec.Success.Needed(items) == items
+	return items > maxUnsampledItems && spec.Success.Needed(items) == items
 }
 
-// batches returns how many shards the stage had at first.
-func (e stageEdit) batches() int { return e.spec.ShardsFor(len(e.j.Items(e.i))) }
+// initialBatchCount returns how many shards the stage had at first.
+func (e stageEdit) initialBatchCount() int { return e.spec.ShardsFor(len(e.j.Items(e.i))) }
 
-// pick returns the item of a range to try alone. Both ends of the list are tried, because bad items often come first or last. The other
+// pickSampleItem returns the item of a range to try alone. Both ends of the list are tried, because bad items often come first or last. The other
 // picks are scattered, so that they do not fall in step with a list in which, say, every fourth item is bad.
-func (e shardEdit) pick(r task.ShardRange) int64 {
+func (e shardEdit) pickSampleItem(r task.ShardRange) int64 {
 	switch {
 	case r.Start == 0:
 		return 0
@@ -505,21 +505,21 @@ func (e shardEdit) pick(r task.ShardRange) int64 {
 	return r.Start + int64(uint64(e.k)*golden>>32)*r.Len()>>32
 }
 
-// keepOnly moves the items before and after a position into new shards, as far as the ledger has room.
-func (e shardEdit) keepOnly(position int64) {
-	e.handOver(position + 1)
-	if r, _ := e.j.RangeOf(e.i, e.k); position > r.Start && e.mayDivide() {
-		e.divide(task.ShardRange{Start: position, End: r.End}, task.ShardRange{Start: r.Start, End: position}).enqueue()
+// shrinkToItem moves the items before and after a position into new shards, as far as the ledger has room.
+func (e shardEdit) shrinkToItem(position int64) {
+	e.splitOffTail(position + 1)
+	if r, _ := e.j.RangeOf(e.i, e.k); position > r.Start && e.maySplit() {
+		e.splitRange(task.ShardRange{Start: position, End: r.End}, task.ShardRange{Start: r.Start, End: position}).enqueue()
 	}
 }
 
-// wholeSample reports whether a failed sample would stop the stage, and f is true for each shard of the sample. These are fixed shards and
+// allSampleShards reports whether a failed sample would stop the stage, and f is true for each shard of the sample. These are fixed shards and
 // not the first that end, because a failure is often much quicker than a success.
-func (e stageEdit) wholeSample(f func(*Shard) bool) bool {
+func (e stageEdit) allSampleShards(f func(*Shard) bool) bool {
 	if !e.commandMayBeWrong() || e.s.Nodes.allHave(tryingEveryItem) {
 		return false
 	}
-	for k := e.batches() + sampleParts - 1; k >= 0; k-- {
+	for k := e.initialBatchCount() + sampleParts - 1; k >= 0; k-- {
 		if k >= e.st.Len() || !f(e.st.At(k)) {
 			return false
 		}
@@ -527,9 +527,9 @@ func (e stageEdit) wholeSample(f func(*Shard) bool) bool {
 	return true
 }
 
-// untilSampleRetries returns how long a failed batch waits undivided, because the whole sample has failed but has attempts left. It
+// sampleRetryDelay returns how long a failed batch waits undivided, because the whole sample has failed but has attempts left. It
 // returns 0 if the batch need not wait.
-func (e shardEdit) untilSampleRetries() task.Millis {
+func (e shardEdit) sampleRetryDelay() task.Millis {
 	wait, retries := task.Second, false
 	failed := func(sh *Shard) bool {
 		if sh.State == task.ShardPending {
@@ -538,15 +538,15 @@ func (e shardEdit) untilSampleRetries() task.Millis {
 		retries = retries || !sh.State.Done()
 		return sh.Fails > 0
 	}
-	if r, _ := e.j.RangeOf(e.i, e.k); r.Len() > 1 && e.sh.Fails == 0 && e.wholeSample(failed) && retries {
+	if r, _ := e.j.RangeOf(e.i, e.k); r.Len() > 1 && e.sh.Fails == 0 && e.allSampleShards(failed) && retries {
 		return wait
 	}
 	return 0
 }
 
-// stopIfAllFail stops a stage whose whole sample has failed permanently.
-func (e stageEdit) stopIfAllFail() {
-	if e.st.Counts[task.ShardPending] > 0 && e.wholeSample(func(sh *Shard) bool { return sh.State == task.ShardFailed }) {
+// stopIfSampleFailed stops a stage whose whole sample has failed permanently.
+func (e stageEdit) stopIfSampleFailed() {
+	if e.st.Counts[task.ShardPending] > 0 && e.allSampleShards(func(sh *Shard) bool { return sh.State == task.ShardFailed }) {
 		e.st.Stopping, e.st.GaveUp = true, true
 		e.cancelPending()
 	}
@@ -607,7 +607,7 @@ func (j *Job) storesFailedBatches() bool {
 
 // changedItems returns those positions of a report that must not be given to the command again, in ascending order.
 func (e shardEdit) changedItems(reported []int64) []int64 {
-	r := e.work()
+	r := e.positions()
 	wouldBeHalved := r.Len() > 1 && e.sh.extra().Taken == nil && !e.j.Stops(e.i) && !e.st.Stopping
 	if len(reported) == 0 || !wouldBeHalved || !e.spec.ProtectsItemFiles() {
 		return nil
@@ -621,30 +621,30 @@ func (e shardEdit) changedItems(reported []int64) []int64 {
 // fails. It returns an editor that replaces e.
 func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	firstNew := e.st.Len()
-	batch := e.work()
-	e.cutAround(changed)
+	batch := e.positions()
+	e.splitAround(changed)
 	for k := firstNew; k < e.st.Len(); k++ {
-		e.shard(k).failIfAmong(changed)
+		e.shard(k).failOrEnqueuePart(changed)
 	}
 	e = e.shard(e.k)
 	e.markChanged()
-	e.change(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
-	if e.work() != batch && e.s.Nodes.allHave(namingFailedBatches) {
-		e.change(func(x *Extra) { x.FailedBatch = &batch })
+	e.updateExtra(func(x *Extra) { x.Saved, x.Outputs = nil, nil }) // they may be of any part
+	if e.positions() != batch && e.s.Nodes.allHave(namingFailedBatches) {
+		e.updateExtra(func(x *Extra) { x.FailedBatch = &batch })
 	}
 	e.endWithoutSuccess(o, true, task.ShardFailed, 0)
 	return e
 }
 
-// cutAround divides the shard so that each of the sorted positions is alone in a shard. The shard keeps the first. e is not valid afterwards.
-func (e shardEdit) cutAround(positions []int64) {
-	rest := e.withRoom()
-	if r := rest.work(); positions[0] > r.Start && e.mayDivide() {
-		rest.divide(task.ShardRange{Start: positions[0], End: r.End}, task.ShardRange{Start: r.Start, End: positions[0]})
+// splitAround divides the shard so that each of the sorted positions is alone in a shard. The shard keeps the first. e is not valid afterwards.
+func (e shardEdit) splitAround(positions []int64) {
+	rest := e.reserveForSplit()
+	if r := rest.positions(); positions[0] > r.Start && e.maySplit() {
+		rest.splitRange(task.ShardRange{Start: positions[0], End: r.End}, task.ShardRange{Start: r.Start, End: positions[0]})
 	}
 	cut := func(at int64) {
-		if r := rest.work(); r.Start < at && at < r.End && e.mayDivide() {
-			rest = rest.withRoom().divide(task.ShardRange{Start: r.Start, End: at}, task.ShardRange{Start: at, End: r.End})
+		if r := rest.positions(); r.Start < at && at < r.End && e.maySplit() {
+			rest = rest.reserveForSplit().splitRange(task.ShardRange{Start: r.Start, End: at}, task.ShardRange{Start: at, End: r.End})
 		}
 	}
 	for _, at := range positions {
@@ -653,16 +653,16 @@ func (e shardEdit) cutAround(positions []int64) {
 	}
 }
 
-// failIfAmong fails a new part of a batch if it has a changed item, and otherwise lets it run.
-func (e shardEdit) failIfAmong(changed []int64) {
-	r := e.work()
+// failOrEnqueuePart fails a new part of a batch if it has a changed item, and otherwise lets it run.
+func (e shardEdit) failOrEnqueuePart(changed []int64) {
+	r := e.positions()
 	next, _ := slices.BinarySearch(changed, r.Start)
 	if next == len(changed) || changed[next] >= r.End {
 		e.noteRepeat(WarnRanAgain, r)
 		e.enqueue()
 		return
 	}
-	e.move(task.ShardFailed)
+	e.setShardState(task.ShardFailed)
 	e.markChanged()
 	e.sh.Ended = e.s.Clock
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "failed", Reason: changedReason})
@@ -670,5 +670,5 @@ func (e shardEdit) failIfAmong(changed []int64) {
 
 func (e shardEdit) markChanged() {
 	e.sh.Fails = increment(e.sh.Fails)
-	e.change(func(x *Extra) { x.ChangedByBatch = true })
+	e.updateExtra(func(x *Extra) { x.ChangedByBatch = true })
 }

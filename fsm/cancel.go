@@ -34,12 +34,12 @@ func (c *CancelJob) apply(s *State) Result {
 		return *done
 	}
 	e := s.editFor(j, c.RequestID) // always record the request id, so that a delayed duplicate cannot cancel the job after a retry
-	onlyClosing := e.j.Closing && !e.j.unfinished(false)
+	onlyClosing := e.j.Closing && !e.j.hasUnfinishedStage(false)
 	if e.j.State.Final() {
 		return Result{Job: j.ID, Existed: true}
 	}
 	if e.j.Cancelling && !onlyClosing {
-		return c.hurry(e)
+		return c.shortenGrace(e)
 	}
 	reason, by := clipText(c.Reason), clipText(c.By)
 	if onlyClosing {
@@ -82,7 +82,7 @@ func (e jobEdit) cancel(c cancellation) {
 		j.Paused, j.StartedUptime = false, e.s.Uptime
 		e.s.Jobs.watch(j)
 	}
-	e.stop()
+	e.stopStages()
 }
 
 func (e jobEdit) setKeepsFiles(keeps bool) {
@@ -93,11 +93,11 @@ func (e jobEdit) setKeepsFiles(keeps bool) {
 // stopCleanup stops the cleanup stages of a job that is already being cancelled.
 func (e jobEdit) stopCleanup() {
 	e.j.Closing = false
-	e.stop()
+	e.stopStages()
 }
 
-// stop cancels the pending shards of a cancelled job, except those of cleanup stages that may still run.
-func (e jobEdit) stop() {
+// stopStages cancels the pending shards of a cancelled job, except those of cleanup stages that may still run.
+func (e jobEdit) stopStages() {
 	for i := range e.j.Stages { // cancel all stages first, so that ending one stage does not start the next
 		if e.j.Stops(i) {
 			e.stage(i).cancelPending()
@@ -152,10 +152,10 @@ func (c *CancelShards) apply(s *State) Result {
 		switch state := e.st.At(k).State; {
 		case e.st.State != task.StageOpen || state.Done():
 		case state == task.ShardPending:
-			e.shard(k).cancelWaiting(mark)
+			e.shard(k).failPendingAsCancelled(mark)
 			changed = append(changed, k)
 			failed = append(failed, k)
-		case e.shard(k).cancelLeased(mark):
+		case e.shard(k).markCancelled(mark):
 			changed = append(changed, k)
 		}
 	}
@@ -213,7 +213,7 @@ func (c *CancelShards) checkFence(j *Job, st *Stage) *task.Problem {
 
 // Numbers returns the existing shards that the command names, in ascending order and each once. The job must have its stage.
 func (c *CancelShards) Numbers(j *Job) (numbers []int) {
-	for _, r := range within(c.Shards, j.Stages[j.Spec.Stage(c.Stage)].Len()) {
+	for _, r := range normalizeRanges(c.Shards, j.Stages[j.Spec.Stage(c.Stage)].Len()) {
 		for k := r.First; k <= r.Last; k++ {
 			numbers = append(numbers, k)
 		}
@@ -221,34 +221,34 @@ func (c *CancelShards) Numbers(j *Job) (numbers []int) {
 	return numbers
 }
 
-// cancelWaiting fails a pending shard.
-func (e shardEdit) cancelWaiting(mark Cancel) {
+// failPendingAsCancelled fails a pending shard.
+func (e shardEdit) failPendingAsCancelled(mark Cancel) {
 	e.dequeue()
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.Cancel = &mark
-		x.stopGoingBack()
+		x.stopFallingBack()
 	})
 	e.sh.Ended = e.s.Clock
-	e.move(task.ShardFailed)
+	e.setShardState(task.ShardFailed)
 }
 
-// cancelLeased marks a leased shard, and reports whether that has changed anything. A second cancel can only shorten the grace period.
-func (e shardEdit) cancelLeased(mark Cancel) bool {
+// markCancelled marks a leased shard, and reports whether that has changed anything. A second cancel can only shorten the grace period.
+func (e shardEdit) markCancelled(mark Cancel) bool {
 	if earlier := e.sh.Cancel(); earlier != nil {
-		isShorter := mark.Grace > 0 && mark.Grace < e.j.graceOf(e.i, earlier.Grace)
+		isShorter := mark.Grace > 0 && mark.Grace < e.j.effectiveGrace(e.i, earlier.Grace)
 		if !isShorter {
 			return false
 		}
 		mark.By = earlier.By
 	}
 	mark.Fence = e.sh.Fence
-	e.change(func(x *Extra) { x.Cancel = &mark })
-	e.withRoom().isolate() // at once, or a batch that outlives SIGTERM would take an item that nobody has cancelled
+	e.updateExtra(func(x *Extra) { x.Cancel = &mark })
+	e.reserveForSplit().isolateCurrentItem() // at once, or a batch that outlives SIGTERM would take an item that nobody has cancelled
 	return true
 }
 
-// graceOf returns the grace period that a cancel gives the tasks of a stage.
-func (j *Job) graceOf(stage int, named task.Millis) task.Millis {
+// effectiveGrace returns the grace period that a cancel gives the tasks of a stage.
+func (j *Job) effectiveGrace(stage int, named task.Millis) task.Millis {
 	if named == 0 {
 		return j.Spec.Stages[stage].Lease.StopGrace
 	}
@@ -258,10 +258,10 @@ func (j *Job) graceOf(stage int, named task.Millis) task.Millis {
 // failCancelled ends a shard that is marked as cancelled, however its attempt has ended. The shard fails without a retry, or is cancelled
 // if its job or stage stops. It returns an editor that replaces e.
 func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdit {
-	e = e.withRoom()
-	e.keepFinished(o.End, task.VerdictPermanent, printed)
-	e.isolate()
-	e.change((*Extra).stopGoingBack)
+	e = e.reserveForSplit()
+	e.splitOffFinishedItems(o.End, task.VerdictPermanent, printed)
+	e.isolateCurrentItem()
+	e.updateExtra((*Extra).stopFallingBack)
 	to := task.ShardFailed
 	if e.j.Stops(e.i) || e.st.Stopping {
 		to = task.ShardCancelled
@@ -389,19 +389,19 @@ func (e shardEdit) expectFiles() {
 	}
 	n := e.node()
 	coming := ComingFiles{Fence: e.sh.Fence, Attempt: int(e.sh.Tries), Node: n.Info.ID, Incarnation: n.Incarnation, Since: e.s.Clock}
-	e.change(func(x *Extra) { x.Coming = &coming })
+	e.updateExtra(func(x *Extra) { x.Coming = &coming })
 }
 
-// dropComing makes the ledger refuse the files that are still coming.
-func (e shardEdit) dropComing() {
+// dropComingFiles makes the ledger refuse the files that are still coming.
+func (e shardEdit) dropComingFiles() {
 	if e.sh.extra().Coming != nil {
-		e.change(func(x *Extra) { x.Coming = nil })
+		e.updateExtra(func(x *Extra) { x.Coming = nil })
 	}
 }
 
-// resumeComing notes that a node which has started again still holds some cancelled attempts, and so stores their files from the start.
+// resumeComingFiles notes that a node which has started again still holds some cancelled attempts, and so stores their files from the start.
 // held is sorted.
-func (s *State) resumeComing(n *Node, held []task.Fence) {
+func (s *State) resumeComingFiles(n *Node, held []task.Fence) {
 	isHeld := func(sh *Shard) bool {
 		coming := sh.extra().Coming
 		if coming == nil || coming.Node != n.Info.ID {
@@ -425,7 +425,7 @@ func (s *State) resumeComing(n *Node, held []task.Fence) {
 				coming := *j.Shard(i, k).extra().Coming
 				coming.Incarnation = n.Incarnation
 				coming.Since = s.Clock
-				s.edit(j.Seq).stage(i).shard(k).change(func(x *Extra) { x.Coming = &coming })
+				s.edit(j.Seq).stage(i).shard(k).updateExtra(func(x *Extra) { x.Coming = &coming })
 			}
 		}
 	}
@@ -434,7 +434,7 @@ func (s *State) resumeComing(n *Node, held []task.Fence) {
 // noteNoFilesFollow ends the wait for the files of an attempt if its node, after a restart, reports it again without them.
 func (s *State) noteNoFilesFollow(ref task.ShardRef, r *task.Report) {
 	if !r.FilesFollow && s.WantsFiles(ref, r.Fence) {
-		s.edit(s.Jobs.Get(ref.Job).Seq).stage(ref.Stage).shard(ref.Shard).dropComing()
+		s.edit(s.Jobs.Get(ref.Job).Seq).stage(ref.Stage).shard(ref.Shard).dropComingFiles()
 	}
 }
 
@@ -504,22 +504,22 @@ func (c *KeepFiles) apply(s *State) Result {
 		return refuse(task.ErrStaleFence, "", "the files of this attempt are no longer wanted")
 	}
 	e := s.edit(s.Jobs.Get(c.Ref.Job).Seq).stage(c.Ref.Stage).shard(c.Ref.Shard)
-	all, problem := addCancelled(e.sh.Extra.Failed, mergeFiles(c.Files), e.sh.Extra.Coming.Attempt)
-	if tooMany := e.checkFailed(all); tooMany != nil {
+	all, problem := mergeCancelledFiles(e.sh.Extra.Failed, mergeFiles(c.Files), e.sh.Extra.Coming.Attempt)
+	if tooMany := e.checkFailedFiles(all); tooMany != nil {
 		all, problem = e.sh.Extra.Failed, tooMany.Detail
 	}
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.Coming = nil
 		x.Failed = all
 	})
-	e.noteNotKept(c.Fence, c.Problem)
-	e.noteNotKept(c.Fence, problem)
+	e.noteFilesNotKept(c.Fence, c.Problem)
+	e.noteFilesNotKept(c.Fence, problem)
 	return Result{}
 }
 
-// addCancelled returns the files of earlier attempts together with those of a cancelled one. The earlier files keep their names, because
+// mergeCancelledFiles returns the files of earlier attempts together with those of a cancelled one. The earlier files keep their names, because
 // they may show why the task has failed. problem names a file that has found no name.
-func addCancelled(earlier, files []task.File, attempt int) (all []task.File, problem string) {
+func mergeCancelledFiles(earlier, files []task.File, attempt int) (all []task.File, problem string) {
 	folders := map[string]bool{}
 	for _, f := range earlier {
 		for folder := folderOf(f.Name); folder != ""; folder = folderOf(folder) {
@@ -555,16 +555,16 @@ func isOrLiesInFile(name string, files []task.File) bool {
 	return false
 }
 
-// checkFailed returns an error if the shard cannot have these failed files.
-func (e shardEdit) checkFailed(files []task.File) *task.Problem {
+// checkFailedFiles returns an error if the shard cannot have these failed files.
+func (e shardEdit) checkFailedFiles(files []task.File) *task.Problem {
 	old := e.sh.extra().Failed
-	if e.failedFilesOfStage()+len(files)-len(old) > task.MaxFiles || len(files) > 2*task.MaxResults {
+	if e.failedFileCount()+len(files)-len(old) > task.MaxFiles || len(files) > 2*task.MaxResults {
 		return problemf(task.ErrTooLarge, "", "a stage keeps up to %d files of failed tasks, and %d for each task", task.MaxFiles, 2*task.MaxResults)
 	}
 	return e.s.checkSpace(filesWeight(files) - filesWeight(old))
 }
 
-func (e stageEdit) failedFilesOfStage() (n int) {
+func (e stageEdit) failedFileCount() (n int) {
 	if !e.j.State.Final() {
 		return e.st.results.failed
 	}
@@ -574,13 +574,13 @@ func (e stageEdit) failedFilesOfStage() (n int) {
 	return n
 }
 
-// noteNotKept adds to the record of an attempt why files of it are missing. It does nothing for an empty problem.
-func (e shardEdit) noteNotKept(fence task.Fence, problem string) {
+// noteFilesNotKept adds to the record of an attempt why files of it are missing. It does nothing for an empty problem.
+func (e shardEdit) noteFilesNotKept(fence task.Fence, problem string) {
 	i := slices.IndexFunc(e.sh.History(), func(a task.AttemptRecord) bool { return a.Fence == fence })
 	if problem == "" || i < 0 {
 		return
 	}
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.History = slices.Clone(x.History)
 		o := &x.History[i].Outcome
 		message := task.FilesNotKept + problem
@@ -591,35 +591,35 @@ func (e shardEdit) noteNotKept(fence task.Fence, problem string) {
 	})
 }
 
-// hurryingCancels is the level from which a second cancel with a shorter grace period replaces that of the first.
-var hurryingCancels = task.Feature{Level: 13}
+// shorteningGrace is the level from which a second cancel with a shorter grace period replaces that of the first.
+var shorteningGrace = task.Feature{Level: 13}
 
-// hurry handles a further cancel of a job whose tasks are still stopping. It changes nothing unless it names a shorter grace period, so
+// shortenGrace handles a further cancel of a job whose tasks are still stopping. It changes nothing unless it names a shorter grace period, so
 // that repeating a cancel does not cut short a task that is saving its work.
-func (c *CancelJob) hurry(e jobEdit) Result {
+func (c *CancelJob) shortenGrace(e jobEdit) Result {
 	grace := clampDuration(c.Grace)
-	if !e.j.isHurriedBy(grace) || !e.s.Nodes.allHave(hurryingCancels) {
+	if !e.j.isShorterGrace(grace) || !e.s.Nodes.allHave(shorteningGrace) {
 		return Result{Job: e.j.ID, Existed: true}
 	}
 	e.j.CancelGrace = grace
 	e.emit(task.EventJobCancel, task.Event{Reason: clipText(c.Reason), By: clipText(c.By)})
 	if e.j.Spec.IsLauncher() {
-		e.s.hurryChildren(e.j, grace)
+		e.s.shortenGraceOfChildren(e.j, grace)
 	}
 	return Result{Job: e.j.ID}
 }
 
-// hurryChildren shortens the grace period of the jobs that were cancelled together with their launcher.
-func (s *State) hurryChildren(launcher *Job, grace task.Millis) {
+// shortenGraceOfChildren shortens the grace period of the jobs that were cancelled together with their launcher.
+func (s *State) shortenGraceOfChildren(launcher *Job, grace task.Millis) {
 	for _, child := range s.Jobs.Children(launcher) {
-		if child.Cancelling && !child.State.Final() && child.isHurriedBy(grace) {
+		if child.Cancelling && !child.State.Final() && child.isShorterGrace(grace) {
 			s.edit(child.Seq).j.CancelGrace = grace
 		}
 	}
 }
 
-// isHurriedBy reports whether a grace period is shorter than the one that a task of the cancelled job has. 0 names none.
-func (j *Job) isHurriedBy(grace task.Millis) bool {
+// isShorterGrace reports whether a grace period is shorter than the one that a task of the cancelled job has. 0 names none.
+func (j *Job) isShorterGrace(grace task.Millis) bool {
 	longest := j.CancelGrace
 	if longest == 0 {
 		for i := range j.Spec.Stages {

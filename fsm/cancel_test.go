@@ -342,7 +342,7 @@ func TestOnlyAShorterGraceChangesACancel(t *testing.T) {
 		"longer than the job's":  {Level, 0, own + 1, 0},
 		"longer than the first":  {Level, task.Second, 2 * task.Second, task.Second},
 		"a plain second cancel":  {Level, task.Hour, 0, task.Hour},
-		"with an older member":   {hurryingCancels.Level - 1, 0, 1, 0},
+		"with an older member":   {shorteningGrace.Level - 1, 0, 1, 0},
 	} {
 		l := newLedger(t)
 		st := stage("main", 1)

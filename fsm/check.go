@@ -71,7 +71,7 @@ func (c *checker) records() error {
 		}
 		last = sc.Name
 	}
-	if len(s.Queues) > task.MaxQueues+1 || len(s.Schedules.list) > task.MaxSchedules || len(s.acts) > maxActs || len(s.Schedules.ended) > 0 {
+	if len(s.Queues) > task.MaxQueues+1 || len(s.Schedules.list) > task.MaxSchedules || len(s.acts) > maxLoggedRequests || len(s.Schedules.ended) > 0 {
 		c.add("a list is too long: %d queues, %d schedules, %d request ids, %d ended runs", len(s.Queues), len(s.Schedules.list), len(s.acts), len(s.Schedules.ended))
 	}
 	for i, p := range s.Keys.table.Each {
@@ -281,7 +281,7 @@ func (c *checker) index() error {
 	same("schedules with waiting retries", len(s.Schedules.retries), len(fresh.Schedules.retries))
 	same("all timers are set", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
 	if fresh.Leases.Len() > 0 {
-		same("no lease ends before Leases.due", s.Leases.due <= fresh.Leases.due, true)
+		same("no lease ends before Leases.due", s.Leases.earliestDue <= fresh.Leases.earliestDue, true)
 	}
 	for _, n := range s.Nodes.list {
 		same("resources reserved on node "+string(n.Info.ID), s.Leases.Booked(n.Info.ID), fresh.Leases.Booked(n.Info.ID))

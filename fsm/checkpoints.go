@@ -51,7 +51,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	if problem := c.check(); problem != nil {
 		return Result{Err: problem}
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "checkpoint")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "checkpoint")
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -79,7 +79,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	if c.Unsaved.Kind > x.Unsaved.Kind || isMadeUpFor {
 		x.Unsaved = c.Unsaved
 	}
-	x.Earlier = e.earlierThan(c)
+	x.Earlier = e.fallbackFor(c)
 	problem = s.checkSpace(x.checkpointWeight() - old.checkpointWeight())
 	if problem != nil && x.Earlier != nil { // the save matters more than the checkpoint before it
 		x.Earlier = nil
@@ -88,7 +88,7 @@ func (c *Checkpoint) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	e.change(func(stored *Extra) { *stored = x })
+	e.updateExtra(func(stored *Extra) { *stored = x })
 	e.dropWarning(WarnCheckpointFile)
 	e.dropSavingWarnings()
 	if c.Unsaved.Kind > task.UnsavedWork {
@@ -219,7 +219,7 @@ type EarlierCheckpoint struct {
 // ResumesFrom returns the checkpoint that the shard's next attempt gets, or nil. It has the number of the last one, so that numbers only grow.
 func (sh *Shard) ResumesFrom() *task.Checkpoint {
 	x := sh.extra()
-	if x.isGoingBack() {
+	if x.isFallingBack() {
 		return &task.Checkpoint{Seq: x.Checkpoint.Seq, Data: x.Earlier.Data, Output: x.Earlier.Output}
 	}
 	return sh.Checkpoint()
@@ -228,31 +228,31 @@ func (sh *Shard) ResumesFrom() *task.Checkpoint {
 // ResumesWith returns the files that belong to ResumesFrom, or nil.
 func (sh *Shard) ResumesWith() *task.CheckpointFiles {
 	x := sh.extra()
-	if x.isGoingBack() {
+	if x.isFallingBack() {
 		return x.Earlier.Files
 	}
 	return x.CheckpointFiles
 }
 
-func (x *Extra) isGoingBack() bool { return x.Earlier != nil && x.Earlier.InUse }
+func (x *Extra) isFallingBack() bool { return x.Earlier != nil && x.Earlier.InUse }
 
-// stopGoingBack makes the last checkpoint count again. The earlier one stays, because an outage may have failed all attempts alike.
-func (x *Extra) stopGoingBack() {
-	if x.isGoingBack() {
+// stopFallingBack makes the last checkpoint count again. The earlier one stays, because an outage may have failed all attempts alike.
+func (x *Extra) stopFallingBack() {
+	if x.isFallingBack() {
 		x.Earlier = new(*x.Earlier)
 		x.Earlier.InUse = false
 	}
 }
 
-// earlierThan returns the checkpoint to keep beside one that is about to be stored, or nil.
-func (e shardEdit) earlierThan(c *Checkpoint) *EarlierCheckpoint {
+// fallbackFor returns the checkpoint to keep beside one that is about to be stored, or nil.
+func (e shardEdit) fallbackFor(c *Checkpoint) *EarlierCheckpoint {
 	x := *e.sh.extra()
 	mayGoBack := e.spec.CheckpointEvery != 0 && e.spec.Retry.Attempts > 1
 	if !c.AfterStop || !mayGoBack || x.Checkpoint.Seq == 0 {
 		return nil
 	}
-	if x.Earlier != nil && !x.isProvedBy(c) {
-		x.stopGoingBack()
+	if x.Earlier != nil && !x.isProvedReadableBy(c) {
+		x.stopFallingBack()
 		return x.Earlier
 	}
 	if c.hasContentOf(&x) {
@@ -261,10 +261,10 @@ func (e shardEdit) earlierThan(c *Checkpoint) *EarlierCheckpoint {
 	return &EarlierCheckpoint{Data: x.Checkpoint.Data, Output: x.Checkpoint.Output, Files: x.CheckpointFiles, Unsaved: x.Unsaved}
 }
 
-// isProvedBy reports whether an attempt has resumed from the last checkpoint, and has replaced all files in which that differs from the
+// isProvedReadableBy reports whether an attempt has resumed from the last checkpoint, and has replaced all files in which that differs from the
 // earlier one. Less proves nothing, because a program can add to its log before it reads its state.
-func (x *Extra) isProvedBy(c *Checkpoint) bool {
-	if x.isGoingBack() || x.CheckpointBy == c.Fence {
+func (x *Extra) isProvedReadableBy(c *Checkpoint) bool {
+	if x.isFallingBack() || x.CheckpointBy == c.Fence {
 		return false
 	}
 	before := sumsByName(filesOf(x.Earlier.Files))
@@ -293,18 +293,18 @@ func (c *Checkpoint) hasContentOf(x *Extra) bool {
 	return slices.EqualFunc(c.Files.Files, x.CheckpointFiles.Files, isSame) && slices.Equal(c.Files.Folders, x.CheckpointFiles.Folders)
 }
 
-// mayGoBack reports whether a shard that has used up its attempts gets one more. The attempt that has failed must have started from the
+// mayFallBack reports whether a shard that has used up its attempts gets one more. The attempt that has failed must have started from the
 // stop's save: one that has stored it, as at a timeout, has not tried it.
-func (e shardEdit) mayGoBack(verdict task.Verdict) bool {
+func (e shardEdit) mayFallBack(verdict task.Verdict) bool {
 	x := e.sh.extra()
 	mayBeRepeated := verdict != task.VerdictPermanent && e.spec.Retry.Attempts > 1
-	hasTriedLast := !x.isGoingBack() && x.CheckpointBy != e.sh.Fence
+	hasTriedLast := !x.isFallingBack() && x.CheckpointBy != e.sh.Fence
 	return x.Earlier != nil && mayBeRepeated && hasTriedLast
 }
 
-// goBack lets the next attempt start from the earlier checkpoint, and warns of it.
-func (e shardEdit) goBack() {
-	e.change(func(x *Extra) {
+// fallBack lets the next attempt start from the earlier checkpoint, and warns of it.
+func (e shardEdit) fallBack() {
+	e.updateExtra(func(x *Extra) {
 		x.Earlier = new(*x.Earlier)
 		x.Earlier.InUse = true
 		if x.Earlier.Unsaved.Kind > x.Unsaved.Kind {
@@ -325,7 +325,7 @@ func (x *Extra) earlierFiles() []task.File {
 // useOfEarlier returns why machines keep earlierFiles, given the use of the last checkpoint. A spare copy must not take the room that the
 // next save needs.
 func (x *Extra) useOfEarlier(ofLast FileUse) FileUse {
-	if x.isGoingBack() {
+	if x.isFallingBack() {
 		return ofLast
 	}
 	return min(ofLast, UseDelivered)
@@ -343,12 +343,12 @@ func (sh *Shard) storesEarlierCheckpoint() bool { return sh.extra().Earlier != n
 
 // This file marks the files of a checkpoint that their task has deleted at a stop. The worker that restores them decides whether to warn.
 
-// noteDeleted marks the files in both checkpoints from which the shard may resume.
-func (e shardEdit) noteDeleted(deleted []task.DeletedFile) {
+// markDeletedFiles marks the files in both checkpoints from which the shard may resume.
+func (e shardEdit) markDeletedFiles(deleted []task.DeletedFile) {
 	if len(deleted) == 0 || e.sh.Checkpoint() == nil {
 		return
 	}
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.CheckpointFiles = withRevived(x.CheckpointFiles, deleted)
 		if x.Earlier != nil {
 			x.Earlier = new(*x.Earlier)
@@ -411,7 +411,7 @@ func (e shardEdit) noteResume() {
 	if e.sh.extra().Unsaved.Kind == 0 || e.j.AcceptsUnsaved(e.i) {
 		return
 	}
-	e.change(func(x *Extra) { x.ResumedWithout = true })
+	e.updateExtra(func(x *Extra) { x.ResumedWithout = true })
 	e.warn(Warning{Kind: WarnUnsaved})
 }
 
@@ -469,7 +469,7 @@ type NoteCheckpointFile struct {
 func (*NoteCheckpointFile) Needs() task.Feature { return task.Checkpointing }
 
 func (c *NoteCheckpointFile) apply(s *State) Result {
-	e, problem := s.holder(c.Ref, c.Fence, "note about the checkpoint file")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "note about the checkpoint file")
 	if problem == nil && e.sh.Checkpoint() == nil {
 		e.warn(Warning{Kind: WarnCheckpointFile})
 	}
@@ -541,7 +541,7 @@ func (c *NoteObstacle) apply(s *State) Result {
 	if !isKnown {
 		return refuse(task.ErrInvalid, "", "obstacle %d is not known", c.Obstacle.Kind)
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "note about a checkpoint")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "note about a checkpoint")
 	if problem == nil {
 		e.warn(Warning{Kind: kind, Name: clip.Bytes(c.Obstacle.Detail, maxObstacleDetail)})
 	}

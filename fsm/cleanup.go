@@ -65,13 +65,13 @@ func (j *Job) waitsForIndirectNeed() bool {
 func (e jobEdit) sparesCleanup() bool {
 	j := e.j
 	switch {
-	case !j.unfinished(true):
+	case !j.hasUnfinishedStage(true):
 		return false
 	case j.Expired: // they may report the timeout, even if nothing has run
 		return true
 	case j.State == task.JobPending, j.AwaitsTurn(): // there is nothing to clean up
 		return false
-	case j.unfinished(false):
+	case j.hasUnfinishedStage(false):
 		return true
 	}
 	return j.hasUnstartedCleanup() && e.s.Nodes.allHave(orderlyCleanup)

@@ -92,7 +92,7 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		for _, file := range x.earlierFiles() {
 			f(file.Sum, x.useOfEarlier(forResume), j.ID)
 		}
-		for _, results := range [][]task.File{x.Results, x.finished().Results} {
+		for _, results := range [][]task.File{x.Results, x.finishedItems().Results} {
 			for _, file := range results {
 				f(file.Sum, useOf(sh, file.Name, feedsLaterStage), j.ID)
 			}

@@ -9,9 +9,9 @@ import (
 	"lanjobs/task"
 )
 
-// sizes says how large the shards of a stage are. It is derived from the spec and from earlier stages. Only the leader's estimates and
+// shardSizes says how large the shards of a stage are. It is derived from the spec and from earlier stages. Only the leader's estimates and
 // the order of its grants depend on it, so it changes no result of Apply.
-type sizes struct {
+type shardSizes struct {
 	weights []int   // of each shard, or nil
 	before  []int64 // for each item, the bytes of the files of the items before it, and then the total; nil if items have no files
 	shared  int64   // the bytes of the files that each shard gets
@@ -21,14 +21,14 @@ type sizes struct {
 // sizeStep is the least difference in bytes for which a larger file goes first. So a list of tiny files keeps its order.
 const sizeStep = 4096
 
-// measure sets the sizes of a stage that has its shards. Most stages need none.
-func (j *Job) measure(stage int) {
+// computeSizes sets the sizes of a stage that has its shards. Most stages need none.
+func (j *Job) computeSizes(stage int) {
 	spec := &j.Spec.Stages[stage]
 	if len(spec.Weights) == 0 && spec.WeightColumn == "" && !j.Spec.Travels(spec) {
 		j.Stages[stage].sizes = nil
 		return
 	}
-	z := &sizes{weights: spec.Weights, order: j.Spec.orders[stage], shared: task.TotalSize(j.Spec.Files) + task.TotalSize(spec.Files)}
+	z := &shardSizes{weights: spec.Weights, order: j.Spec.orders[stage], shared: task.TotalSize(j.Spec.Files) + task.TotalSize(spec.Files)}
 	for _, from := range spec.FileStages() {
 		z.shared += task.TotalSize(j.Stages[j.Spec.Stage(from)].Results())
 	}
@@ -82,27 +82,27 @@ func (j *Job) itemFiles(stage int) []task.File {
 	})
 }
 
-func (st *Stage) sized() *sizes {
+func (st *Stage) sizeInfo() *shardSizes {
 	if st.sizes == nil {
 		return &noSizes
 	}
 	return st.sizes
 }
 
-var noSizes sizes
+var noSizes shardSizes
 
 // Weighted reports whether the user has given the stage's shards weights.
-func (st *Stage) Weighted() bool { return len(st.sized().weights) > 0 }
+func (st *Stage) Weighted() bool { return len(st.sizeInfo().weights) > 0 }
 
 // Sorted reports whether NextToGrant has another order than that of the shards' numbers.
-func (st *Stage) Sorted() bool { return st.sized().order != nil }
+func (st *Stage) Sorted() bool { return st.sizeInfo().order != nil }
 
 // SharedBytes returns the size of the input files that each shard of the stage gets.
-func (st *Stage) SharedBytes() int64 { return st.sized().shared }
+func (st *Stage) SharedBytes() int64 { return st.sizeInfo().shared }
 
 // OwnBytes returns the size of the input files that only one shard gets.
 func (j *Job) OwnBytes(stage, shard int) int64 {
-	before := j.Stages[stage].sized().before
+	before := j.Stages[stage].sizeInfo().before
 	r, ranged := j.RangeOf(stage, shard)
 	if !ranged {
 		r = task.ShardRange{Start: int64(shard), End: int64(shard) + 1}
@@ -116,7 +116,7 @@ func (j *Job) OwnBytes(stage, shard int) int64 {
 // SizeOf returns how large a shard is beside the others of its stage: its weight, or else the bytes of its files, or else the length of
 // its range. It is at least 1.
 func (j *Job) SizeOf(stage, shard int) int64 {
-	z := j.Stages[stage].sized()
+	z := j.Stages[stage].sizeInfo()
 	r, _ := j.RangeOf(stage, shard)
 	switch {
 	case len(z.weights) > 0 && j.Span(stage) != nil: // a split divides the weight

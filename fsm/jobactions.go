@@ -6,33 +6,33 @@ import (
 	"lanjobs/task"
 )
 
-// acts remembers the latest user requests about queues and schedules, oldest first, so that a repeated request is not executed twice. Each
+// requestLog remembers the latest user requests about queues and schedules, oldest first, so that a repeated request is not executed twice. Each
 // job remembers its own requests.
-type acts []act
+type requestLog []loggedRequest
 
-type act struct {
+type loggedRequest struct {
 	Request task.RequestID
 	Job     task.JobID
 	Until   task.Millis // when the request id expires, in cluster uptime (State.Uptime)
 }
 
-// maxActs limits how many request ids are remembered to detect duplicates.
-const maxActs = 1000
+// maxLoggedRequests limits how many request ids are remembered to detect duplicates.
+const maxLoggedRequests = 1000
 
-func (as acts) find(r task.RequestID, uptime task.Millis) (act, bool) {
-	if i := slices.IndexFunc(as, func(a act) bool { return a.Request == r && a.Until > uptime }); i >= 0 {
+func (as requestLog) find(r task.RequestID, uptime task.Millis) (loggedRequest, bool) {
+	if i := slices.IndexFunc(as, func(a loggedRequest) bool { return a.Request == r && a.Until > uptime }); i >= 0 {
 		return as[i], true
 	}
-	return act{}, false
+	return loggedRequest{}, false
 }
 
 // add remembers a request id. It never overwrites an element, because a snapshot may share the list.
-func (as *acts) add(r task.RequestID, job task.JobID, uptime task.Millis) {
-	for len(*as) > 0 && ((*as)[0].Until <= uptime || len(*as) >= maxActs) {
+func (as *requestLog) add(r task.RequestID, job task.JobID, uptime task.Millis) {
+	for len(*as) > 0 && ((*as)[0].Until <= uptime || len(*as) >= maxLoggedRequests) {
 		*as = (*as)[1:]
 	}
 	if r != "" {
-		*as = append(*as, act{r, job, uptime + requestWindow})
+		*as = append(*as, loggedRequest{r, job, uptime + requestWindow})
 	}
 }
 
@@ -46,7 +46,7 @@ func (s *State) jobForRequest(id task.JobID, request task.RequestID) (j *Job, do
 	if problem := checkRequest(request); problem != nil {
 		return nil, &Result{Err: problem}
 	}
-	if request != "" && slices.Contains(j.acts, request) {
+	if request != "" && slices.Contains(j.recentRequests, request) {
 		return nil, &Result{Job: j.ID, Existed: true}
 	}
 	return j, nil
@@ -56,7 +56,7 @@ func (s *State) jobForRequest(id task.JobID, request task.RequestID) (j *Job, do
 func (s *State) editFor(j *Job, request task.RequestID) jobEdit {
 	e := s.edit(j.Seq)
 	if request != "" {
-		e.j.acts = appendBounded(e.j.acts, request, requestMemory)
+		e.j.recentRequests = appendBounded(e.j.recentRequests, request, requestMemory)
 	}
 	return e
 }
@@ -71,7 +71,7 @@ func (j *Job) WasActedOn() bool {
 	if j.Seen {
 		marks++
 	}
-	return len(j.acts) > marks
+	return len(j.recentRequests) > marks
 }
 
 // JobAction selects the operation of a SetJob command.

@@ -31,7 +31,7 @@ func (x *jobIndex) update(j *Job) {
 	if j.Spec.IsExec() {
 		return
 	}
-	isReady := j.ready()
+	isReady := j.hasReadyShard()
 	isSmall := isReady && j.hasReady(j.isSmall)
 	isLarge := isReady && j.hasReady(j.isLarge)
 	x.setReady(j, isSmall, isLarge)

@@ -20,21 +20,21 @@ func (e shardEdit) putReports(files []task.File) *task.Problem {
 	if problem := e.s.checkSpace(filesWeight(all) - filesWeight(x.Reports)); problem != nil {
 		return problem
 	}
-	e.change(func(x *Extra) { x.Reports = all })
+	e.updateExtra(func(x *Extra) { x.Reports = all })
 	return nil
 }
 
 // dropReports forgets the reports of the previous attempt. Otherwise an attempt that writes none would seem to have written those.
 func (e shardEdit) dropReports() {
 	if e.sh.extra().Reports != nil {
-		e.change(func(x *Extra) { x.Reports, x.Delivered = nil, nil })
+		e.updateExtra(func(x *Extra) { x.Reports, x.Delivered = nil, nil })
 	}
 }
 
-func (x *Extra) reportCount() int { return len(x.finished().Reports) + len(x.Reports) }
+func (x *Extra) reportCount() int { return len(x.finishedItems().Reports) + len(x.Reports) }
 
 // allReports returns the reports of the attempt and of its finished items.
-func (x *Extra) allReports() []task.File { return slices.Concat(x.finished().Reports, x.Reports) }
+func (x *Extra) allReports() []task.File { return slices.Concat(x.finishedItems().Reports, x.Reports) }
 
 // Reports returns the reports of the shard's last attempt, sorted by name. It returns nil while another attempt may follow.
 func (sh *Shard) Reports() []task.File {

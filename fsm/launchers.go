@@ -20,7 +20,7 @@ func (j *Job) placesInQueue() int {
 
 // Idle reports whether the job is a launcher that has found nothing to do.
 func (j *Job) Idle() bool {
-	_, hasChild := j.stateAt(task.ChildKey)
+	_, hasChild := j.stateIndex(task.ChildKey)
 	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
 }
 
@@ -34,7 +34,7 @@ func (js *Jobs) SubmitterOf(j *Job) string {
 
 // Children returns the jobs that a launcher has submitted, the newest first.
 func (js *Jobs) Children(launcher *Job) (out []*Job) {
-	if _, hasChild := launcher.stateAt(task.ChildKey); !hasChild {
+	if _, hasChild := launcher.stateIndex(task.ChildKey); !hasChild {
 		return nil
 	}
 	js.NewestFirst(func(j *Job) bool {

@@ -50,7 +50,7 @@ func TestOnlyLeaseHolderMayReport(t *testing.T) {
 }
 
 func TestWorkerCannotReportLeaseExpiry(t *testing.T) {
-	for _, end := range clusterEnds {
+	for _, end := range clusterOnlyEnds {
 		l := newLedger(t)
 		l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 		c := exit("j1", 0, 0, l.one("j1", 0, 0), 0)

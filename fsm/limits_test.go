@@ -407,7 +407,7 @@ func TestRangesAreVisitedOnce(t *testing.T) {
 		{[]task.Range{{First: -5, Last: 100}, {First: 2, Last: 3}, {First: math.MinInt, Last: math.MaxInt}}, "[{0 9}]"},
 		{[]task.Range{{First: 5, Last: 2}, {First: 10, Last: 20}}, "[]"},
 	} {
-		if got := fmt.Sprint(within(c.in, 10)); got != c.want {
+		if got := fmt.Sprint(normalizeRanges(c.in, 10)); got != c.want {
 			t.Errorf("%v: %s, want %s", c.in, got, c.want)
 		}
 	}

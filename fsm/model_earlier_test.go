@@ -59,7 +59,7 @@ func TestRandomSavesAndFailuresFollowTheModel(t *testing.T) {
 		do(submit("j1", autoSaved(attempts)))
 		for range 300 {
 			sh := m.s.Jobs.Get("j1").Shard(0, 0)
-			hasGoneBack = hasGoneBack || sh.extra().isGoingBack()
+			hasGoneBack = hasGoneBack || sh.extra().isFallingBack()
 			switch {
 			case sh.State.Done():
 				do(&RetryJob{RequestID: task.RequestID(fmt.Sprint(m.index)), Job: "j1", FromStart: m.one(8)})

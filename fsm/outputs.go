@@ -64,7 +64,7 @@ func (c *PutOutput) apply(s *State) Result {
 	if problem := cmp.Or(checkOutput(c.Output), checkRequest(c.RequestID)); problem != nil {
 		return Result{Err: problem}
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "output")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "output")
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -72,10 +72,10 @@ func (c *PutOutput) apply(s *State) Result {
 		return Result{Existed: true}
 	}
 	outputs := putKVs(e.sh.Outputs(), []task.KV{c.Output})
-	if problem := cmp.Or(checkOutputs(joinOutputs(e.sh.extra().finished().Outputs, outputs)), s.checkSpace(kvWeight([]task.KV{c.Output}))); problem != nil {
+	if problem := cmp.Or(checkOutputs(joinOutputs(e.sh.extra().finishedItems().Outputs, outputs)), s.checkSpace(kvWeight([]task.KV{c.Output}))); problem != nil {
 		return Result{Err: problem}
 	}
-	e.change(func(x *Extra) { x.Outputs = outputs })
+	e.updateExtra(func(x *Extra) { x.Outputs = outputs })
 	e.remember(c.RequestID, 0)
 	e.emit(task.EventOutput, task.Event{Reason: c.Output.Name, Bytes: len(c.Output.Value)})
 	return Result{}
@@ -130,7 +130,7 @@ func (c *PutState) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "write of key "+c.Key)
+	e, problem := s.editWithFence(c.Ref, c.Fence, "write of key "+c.Key)
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -138,7 +138,7 @@ func (c *PutState) apply(s *State) Result {
 		return Result{Version: version, Existed: true}
 	}
 	j := e.j
-	i, found := j.stateAt(c.Key)
+	i, found := j.stateIndex(c.Key)
 	var old StateKey
 	if found {
 		old = j.KV[i]
@@ -179,6 +179,6 @@ func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
 
 func (e shardEdit) remember(r task.RequestID, version uint64) {
 	if r != "" {
-		e.change(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })
+		e.updateExtra(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })
 	}
 }

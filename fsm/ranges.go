@@ -34,7 +34,7 @@ func (c *Cursor) apply(s *State) Result {
 	if problem := checkRequest(c.RequestID); problem != nil {
 		return Result{Err: problem}
 	}
-	e, problem := s.holder(c.Ref, c.Fence, "cursor")
+	e, problem := s.editWithFence(c.Ref, c.Fence, "cursor")
 	if problem != nil {
 		return Result{Err: problem}
 	}
@@ -50,7 +50,7 @@ func (c *Cursor) apply(s *State) Result {
 		return Result{Range: r, Existed: true}
 	}
 	wanted := x.SplitWanted
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.Cursor = c.Cursor
 		x.HasCursor = true
 		x.SplitWanted = false
@@ -60,56 +60,56 @@ func (c *Cursor) apply(s *State) Result {
 	})
 	e.emit(task.EventShardCursor, task.Event{Reason: strconv.FormatInt(c.Cursor, 10)})
 	if wanted {
-		r = e.split()
+		r = e.splitRemaining()
 	}
 	return Result{Range: r}
 }
 
-// split moves the second half of a running shard's remaining range into a new shard, if limits allow. It returns the range that the shard
+// splitRemaining moves the second half of a running shard's remaining range into a new shard, if limits allow. It returns the range that the shard
 // keeps.
-func (e shardEdit) split() task.ShardRange {
+func (e shardEdit) splitRemaining() task.ShardRange {
 	if left, ok := e.j.Splittable(e.i, e.k); ok {
-		e = e.withRoom()
-		e.handOver(e.sh.Extra.Cursor + (left+1)/2)
+		e = e.reserveForSplit()
+		e.splitOffTail(e.sh.Extra.Cursor + (left+1)/2)
 	}
 	r, _ := e.j.RangeOf(e.i, e.k)
 	return r
 }
 
-// withRoom returns an editor that stays valid while the shard is divided twice. Without the reserve, adding a shard may move the records.
-func (e shardEdit) withRoom() shardEdit {
+// reserveForSplit returns an editor that stays valid while the shard is divided twice. Without the reserve, adding a shard may move the records.
+func (e shardEdit) reserveForSplit() shardEdit {
 	if e.j.Span(e.i) != nil {
 		e.st.shards.Reserve(2)
 	}
 	return e.shard(e.k)
 }
 
-// handOver moves the shard's range from a position on into a new pending shard, and reports whether it did.
-func (e shardEdit) handOver(from int64) bool {
+// splitOffTail moves the shard's range from a position on into a new pending shard, and reports whether it did.
+func (e shardEdit) splitOffTail(from int64) bool {
 	r, _ := e.j.RangeOf(e.i, e.k)
-	if from >= r.End || e.j.Stops(e.i) || e.st.Stopping || !e.mayDivide() {
+	if from >= r.End || e.j.Stops(e.i) || e.st.Stopping || !e.maySplit() {
 		return false
 	}
-	e.divide(task.ShardRange{Start: r.Start, End: from}, task.ShardRange{Start: from, End: r.End}).enqueue()
+	e.splitRange(task.ShardRange{Start: r.Start, End: from}, task.ShardRange{Start: from, End: r.End}).enqueue()
 	e.refreshReady()
 	return true
 }
 
-// mayDivide reports whether the stage may get another shard. A deduplication key covers the whole range of its shard.
-func (e stageEdit) mayDivide() bool {
+// maySplit reports whether the stage may get another shard. A deduplication key covers the whole range of its shard.
+func (e stageEdit) maySplit() bool {
 	return e.spec.ShardKey == "" && e.j.shardCount() < task.MaxShards && e.s.Jobs.shards < maxTotalShards && e.s.checkSpace(2*rangeWeight) == nil
 }
 
-// divide cuts the shard's range in two. It returns the new shard, which is pending but not ready. e must come from withRoom.
-func (e shardEdit) divide(keep, give task.ShardRange) shardEdit {
+// splitRange cuts the shard's range in two. It returns the new shard, which is pending but not ready. e must come from withRoom.
+func (e shardEdit) splitRange(keep, give task.ShardRange) shardEdit {
 	part := e.st.Len()
 	e.st.shards.Push(Shard{})
 	e.st.ready.Grow(e.st.Len())
 	e.st.Counts[task.ShardPending]++
 	e.s.Jobs.shards++
 	fresh := e.shard(part)
-	e.change(func(x *Extra) { x.Range = &keep })
-	fresh.change(func(x *Extra) { x.Range = &give })
+	e.updateExtra(func(x *Extra) { x.Range = &keep })
+	fresh.updateExtra(func(x *Extra) { x.Range = &give })
 	e.emit(task.EventShardSplit, task.Event{To: itoa(part),
 		Reason: "the range from " + strconv.FormatInt(give.Start, 10) + " up to " + strconv.FormatInt(give.End, 10) + " moved to the new shard " + itoa(part)})
 	return fresh
@@ -139,9 +139,9 @@ func (c *SplitShard) apply(s *State) Result {
 		return refuse(task.ErrConflict, "", "task %d of job %s cannot be split: it has not reported progress, or too little work is left", c.Ref.Shard, j.ID)
 	}
 	if e := s.editLeased(l); e.sh.Extra.Taken != nil { // its task starts nothing that it was not given
-		e.split()
+		e.splitRemaining()
 	} else {
-		e.change(func(x *Extra) { x.SplitWanted = true })
+		e.updateExtra(func(x *Extra) { x.SplitWanted = true })
 	}
 	return Result{}
 }

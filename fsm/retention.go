@@ -187,8 +187,8 @@ func (c *RemoveJob) apply(s *State) Result {
 type Removals struct {
 	Count    uint64        // how many jobs people have removed
 	Files    []RemovedFile // their newest maxRemovedFiles files, oldest first
-	Requests acts          // the requests that have removed jobs
-	Submits  acts          // the requests that have submitted deleted jobs, while they may be repeated
+	Requests requestLog    // the requests that have removed jobs
+	Submits  requestLog    // the requests that have submitted deleted jobs, while they may be repeated
 }
 
 // RemovedFile is a file of a removed job. Other jobs may have the same file.
@@ -258,7 +258,7 @@ func (j *Job) eachFile(f func(task.Sum)) {
 	for i := range j.Stages {
 		for k := 0; j.Spec.Stages[i].StoresFiles() && k < j.Stages[i].Len(); k++ {
 			x := j.Stages[i].At(k).extra()
-			var files []task.File = slices.Concat(x.Results, x.Untouched, x.Saved, x.Failed, x.finished().Results, x.allReports(), x.checkpointFiles(), x.earlierFiles())
+			var files []task.File = slices.Concat(x.Results, x.Untouched, x.Saved, x.Failed, x.finishedItems().Results, x.allReports(), x.checkpointFiles(), x.earlierFiles())
 			for _, file := range files {
 				f(file.Sum)
 			}

@@ -42,26 +42,26 @@ func (c *RetryJob) obstacle(j *Job, spec *Spec, plan []retryExtent, stage int) O
 	return NoObstacle
 }
 
-// getsNewList reports whether a retry discards all shards of a stage, unless KeepFinished spares them.
-func getsNewList(st *Stage, extent retryExtent) bool {
+// discardsShards reports whether a retry discards all shards of a stage, unless KeepFinished spares them.
+func discardsShards(st *Stage, extent retryExtent) bool {
 	return extent == retryStage || extent == retryShards && len(st.Kept) > 0
 }
 
-// keeping is what a retry needs to know of a stage whose finished shards it keeps.
-type keeping struct {
+// keepPlan is what a retry needs to know of a stage whose finished shards it keeps.
+type keepPlan struct {
 	inputs []string // of the stage's items, taken before the retry discards results of the earlier stage
 }
 
 // planKeeping returns an entry for each stage, which is nil if the retry does not keep its shards.
-func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent) ([]*keeping, *task.Problem) {
-	keepings := make([]*keeping, len(j.Stages))
+func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent) ([]*keepPlan, *task.Problem) {
+	keepings := make([]*keepPlan, len(j.Stages))
 	var checksums int64 // their bytes
 	for i := range j.Stages {
 		st := &j.Stages[i]
-		if !c.KeepFinished || !getsNewList(st, plan[i]) || c.obstacle(j, spec, plan, i) != NoObstacle {
+		if !c.KeepFinished || !discardsShards(st, plan[i]) || c.obstacle(j, spec, plan, i) != NoObstacle {
 			continue
 		}
-		keepings[i] = &keeping{j.inputsOf(i, st.Items)}
+		keepings[i] = &keepPlan{j.itemFingerprints(i, st.Items)}
 		for k, input := range keepings[i].inputs {
 			checksums += int64(len(input) - len(st.Items[k]))
 		}
@@ -69,8 +69,8 @@ func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent)
 	return keepings, s.checkSpace(checksums)
 }
 
-// keep sets the shards of a stage aside. Those that were chosen or have not succeeded will run again.
-func (c *RetryJob) keep(e stageEdit, inputs []string, chosen []int) {
+// keepShards sets the shards of a stage aside. Those that were chosen or have not succeeded will run again.
+func (c *RetryJob) keepShards(e stageEdit, inputs []string, chosen []int) {
 	if len(e.st.Kept) > 0 { // an earlier retry has set them aside
 		if c.FromStart {
 			e.dropKeptCheckpoints()
@@ -96,8 +96,8 @@ type KeptShard struct {
 	Shard  Shard
 }
 
-// inputsOf returns what must stay the same of each item of a stage: its text, and its checksum if it is a result of the earlier stage.
-func (j *Job) inputsOf(stage int, items []string) []string {
+// itemFingerprints returns what must stay the same of each item of a stage: its text, and its checksum if it is a result of the earlier stage.
+func (j *Job) itemFingerprints(stage int, items []string) []string {
 	from := j.Spec.Stage(j.Spec.Stages[stage].ItemsFrom())
 	if from < 0 {
 		return items
@@ -117,7 +117,7 @@ func (e stageEdit) setAside(inputs []string) {
 		if !isBatch {
 			r = task.ShardRange{Start: int64(k), End: int64(k) + 1}
 		}
-		e.shard(k).dropComing() // their machine knows the shard only by its old number
+		e.shard(k).dropComingFiles() // their machine knows the shard only by its old number
 		kept = append(kept, KeptShard{Number: k, Inputs: inputs[r.Start:r.End], Shard: *e.st.At(k)})
 	}
 	e.dropShards()
@@ -147,7 +147,7 @@ func (e stageEdit) dropKeptCheckpoints() {
 	e.setKept(task.Map(e.st.Kept, func(kept KeptShard) KeptShard {
 		if sh := &kept.Shard; sh.State == task.ShardPending && sh.Extra != nil {
 			sh.Extra = new(*sh.Extra)
-			sh.Extra.startOver()
+			sh.Extra.clearProgress()
 		}
 		return kept
 	}))
@@ -160,15 +160,15 @@ type listPart struct {
 	number int
 }
 
-// layOut divides a stage's new list among its kept shards and new ones. The parts are in the order of the list.
-func (j *Job) layOut(stage int, items []string) (parts []listPart) {
+// partitionList divides a stage's new list among its kept shards and new ones. The parts are in the order of the list.
+func (j *Job) partitionList(stage int, items []string) (parts []listPart) {
 	size, next := int64(max(j.Spec.Stages[stage].Size, 1)), int64(0)
 	addNewUpTo := func(end int64) {
 		for ; next < end; next += size {
 			parts = append(parts, listPart{items: task.ShardRange{Start: next, End: min(next+size, end)}})
 		}
 	}
-	for _, part := range findUnchanged(j.Stages[stage].Kept, j.inputsOf(stage, items)) {
+	for _, part := range findUnchanged(j.Stages[stage].Kept, j.itemFingerprints(stage, items)) {
 		addNewUpTo(part.items.Start)
 		parts = append(parts, part)
 		next = part.items.End
@@ -178,9 +178,9 @@ func (j *Job) layOut(stage int, items []string) (parts []listPart) {
 	return parts
 }
 
-// maxLookalikes limits how many kept batches with the same first item are compared at one position, so that applying an entry stays fast.
+// maxMatchCandidates limits how many kept batches with the same first item are compared at one position, so that applying an entry stays fast.
 // The others run again. It changes what Apply does, so it is fixed.
-const maxLookalikes = 16
+const maxMatchCandidates = 16
 
 // findUnchanged returns the kept shards whose inputs the new list has. Those of a batch must still follow each other, or the outputs of the
 // stage could not be in the order of its list.
@@ -194,7 +194,7 @@ func findUnchanged(kept []KeptShard, inputs []string) (parts []listPart) {
 	for at := 0; at < len(inputs); {
 		rest, candidates := inputs[at:], byFirstInput[inputs[at]]
 		beginsRest := func(c *KeptShard) bool { return slices.Equal(c.Inputs, rest[:min(len(c.Inputs), len(rest))]) }
-		i := slices.IndexFunc(candidates[:min(len(candidates), maxLookalikes)], beginsRest)
+		i := slices.IndexFunc(candidates[:min(len(candidates), maxMatchCandidates)], beginsRest)
 		if i < 0 {
 			at++
 			continue
@@ -237,8 +237,8 @@ func numberParts(parts []listPart) {
 	}
 }
 
-// arrange puts the items of a stage without batches in the order of its shards, and records their places in the list.
-func (st *Stage) arrange(parts []listPart) {
+// reorderItems puts the items of a stage without batches in the order of its shards, and records their places in the list.
+func (st *Stage) reorderItems(parts []listPart) {
 	list := st.Items
 	excuses := slices.Clone(st.Excuses)
 	st.Items, st.Places = make([]string, len(parts)), make([]int32, len(parts))
@@ -254,8 +254,8 @@ func (st *Stage) arrange(parts []listPart) {
 	}
 }
 
-// takeBack fills the stage's new, pending shards with the kept ones, and forgets the kept shards that have no part.
-func (e stageEdit) takeBack(parts []listPart) {
+// restoreKept fills the stage's new, pending shards with the kept ones, and forgets the kept shards that have no part.
+func (e stageEdit) restoreKept(parts []listPart) {
 	numbers := map[int]int{} // the new ones by the old
 	for _, part := range parts {
 		if part.kept != nil {
@@ -268,7 +268,7 @@ func (e stageEdit) takeBack(parts []listPart) {
 			shard.restore(part.kept.Shard, numbers)
 		}
 		if r, isBatch := e.j.RangeOf(e.i, part.number); isBatch && r != part.items {
-			shard.change(func(x *Extra) { x.Range = new(part.items) })
+			shard.updateExtra(func(x *Extra) { x.Range = new(part.items) })
 		}
 	}
 	e.setKept(nil)
@@ -276,11 +276,11 @@ func (e stageEdit) takeBack(parts []listPart) {
 
 // restore replaces a new shard by a kept one.
 func (e shardEdit) restore(kept Shard, numbers map[int]int) {
-	e.count(-1)
+	e.addToCounts(-1)
 	*e.sh = kept
 	e.sh.Extra = nil
 	if kept.Extra != nil {
-		e.change(func(x *Extra) {
+		e.updateExtra(func(x *Extra) {
 			*x = *kept.Extra
 			x.Range = nil
 			if x.DoneIn != nil {
@@ -288,7 +288,7 @@ func (e shardEdit) restore(kept Shard, numbers map[int]int) {
 			}
 		})
 	}
-	e.count(1)
+	e.addToCounts(1)
 	e.st.Asked = e.st.Asked || kept.DoneIn() != nil
 	key := e.j.ShardKey(e.i, e.k)
 	hasRun := kept.State == task.ShardSucceeded && kept.Skipped() == ""

@@ -119,7 +119,7 @@ func TestDuplicateJobRequestsAreIgnored(t *testing.T) {
 	for i := range 3 * requestMemory {
 		l.ok(0, &CancelJob{Job: "j1", RequestID: task.RequestID(fmt.Sprint("x", i))})
 	}
-	if n := len(l.s.Jobs.Get("j1").acts); n != requestMemory {
+	if n := len(l.s.Jobs.Get("j1").recentRequests); n != requestMemory {
 		t.Fatalf("%d requests are remembered", n)
 	}
 }
@@ -510,7 +510,7 @@ func (l *ledger) wantStartable(want ...task.JobID) {
 	for _, s := range []*State{l.s, reread(l.t, l.s)} {
 		var got []task.JobID
 		for j := range s.Jobs.Each {
-			if j.ready() {
+			if j.hasReadyShard() {
 				got = append(got, j.ID)
 			}
 		}

@@ -137,9 +137,9 @@ func (e stageEdit) skipIfDone(k int) task.JobID {
 	if by != "" {
 		shard := e.shard(k)
 		shard.sh.Due = 0
-		shard.move(task.ShardSucceeded)
+		shard.setShardState(task.ShardSucceeded)
 		e.st.ready.Remove(k)
-		shard.change(func(x *Extra) {
+		shard.updateExtra(func(x *Extra) {
 			x.SkippedBy = by
 			x.dropCheckpoint()
 			x.Writes = nil

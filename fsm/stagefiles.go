@@ -93,7 +93,7 @@ const stageFileClash = "file_clash"
 func (e stageEdit) failForClash() {
 	for k := range e.st.Len() {
 		if e.st.At(k).State == task.ShardPending {
-			e.shard(k).move(task.ShardCancelled)
+			e.shard(k).setShardState(task.ShardCancelled)
 		}
 	}
 	e.st.Reason = stageFileClash
@@ -134,7 +134,7 @@ func (e shardEdit) putUntouched(c *PutResults) *task.Problem {
 	if problem := e.s.checkSpace(filesWeight(all) - filesWeight(old)); problem != nil {
 		return problem
 	}
-	e.change(func(x *Extra) {
+	e.updateExtra(func(x *Extra) {
 		x.Untouched = all
 		x.Keepers = c.Keepers
 		if len(c.LeftOut) > 0 {
@@ -197,7 +197,7 @@ func (e stageEdit) offerUntouched() {
 	for k := range e.st.Len() {
 		offered := without(e.st.At(k).untouched(), staysBack)
 		if len(offered) > 0 {
-			e.shard(k).change(func(x *Extra) { x.Results = mergeFiles(x.Results, offered) })
+			e.shard(k).updateExtra(func(x *Extra) { x.Results = mergeFiles(x.Results, offered) })
 		}
 	}
 }
@@ -207,7 +207,7 @@ func (e stageEdit) withdrawUntouched() {
 	e.dropWarning(WarnWithheld)
 	for k := range e.st.Len() {
 		if len(e.st.At(k).untouched()) > 0 {
-			e.shard(k).change(func(x *Extra) { x.Results = withoutNamesOf(x.Results, x.Untouched) })
+			e.shard(k).updateExtra(func(x *Extra) { x.Results = withoutNamesOf(x.Results, x.Untouched) })
 		}
 	}
 }

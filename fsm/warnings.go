@@ -114,7 +114,7 @@ func (j *Job) preparationsInUse(node int32) (stages []int) {
 	for cleanup := range j.Stages {
 		for _, name := range j.Spec.Stages[cleanup].Undoes {
 			preparation := j.Spec.Stage(name)
-			if j.hasPrepared(preparation, node) && j.mayHaveWorkedOn(preparation, cleanup, node) {
+			if j.hasPrepared(preparation, node) && j.mayHaveWorkedSinceBoot(preparation, cleanup, node) {
 				stages = append(stages, preparation)
 			}
 		}
@@ -136,9 +136,9 @@ func (j *Job) hasPrepared(stage int, node int32) bool {
 	return false
 }
 
-// mayHaveWorkedOn reports whether the work before a cleanup may have gone on after the boot of a machine. Another machine can finish it
+// mayHaveWorkedSinceBoot reports whether the work before a cleanup may have gone on after the boot of a machine. Another machine can finish it
 // between that boot and the start of the node.
-func (j *Job) mayHaveWorkedOn(preparation, cleanup int, node int32) bool {
+func (j *Job) mayHaveWorkedSinceBoot(preparation, cleanup int, node int32) bool {
 	state := j.Stages[cleanup].State
 	if state != task.StageOpen {
 		return state == task.StageWaiting
@@ -226,18 +226,18 @@ const maxDroppedName = 200
 
 // noteDropped warns of what a successful attempt has made in vain.
 func (e shardEdit) noteDropped(r *task.Report) {
-	e.warnOf(WarnReplacedOutput, r.Dropped.Output)
+	e.warnAboutName(WarnReplacedOutput, r.Dropped.Output)
 	if r.Dropped.File != "" && !e.isScratch(r.Dropped.File, r.Outputs) {
-		e.warnOf(WarnDroppedFile, r.Dropped.File)
+		e.warnAboutName(WarnDroppedFile, r.Dropped.File)
 	}
-	e.warnOf(WarnUnmounted, r.Dropped.Unmounted)
+	e.warnAboutName(WarnUnmounted, r.Dropped.Unmounted)
 }
 
 // noteRescued warns of an original that an attempt has moved into its container. A failure does not bring that file back.
-func (e shardEdit) noteRescued(r *task.Report) { e.warnOf(WarnRescued, r.Dropped.Rescued) }
+func (e shardEdit) noteRescued(r *task.Report) { e.warnAboutName(WarnRescued, r.Dropped.Rescued) }
 
-// warnOf stores a field of task.Dropped, if it is set.
-func (e shardEdit) warnOf(kind WarningKind, name string) {
+// warnAboutName stores a field of task.Dropped, if it is set.
+func (e shardEdit) warnAboutName(kind WarningKind, name string) {
 	if name != "" {
 		e.warn(Warning{Kind: kind, Node: e.node().Info.ID, Name: clip.Bytes(name, maxDroppedName)})
 	}
@@ -247,7 +247,7 @@ func (e shardEdit) warnOf(kind WarningKind, name string) {
 // folder. The worker judges that more exactly, but does not know the outputs from before a checkpoint or its own restart.
 func (e shardEdit) isScratch(file string, lastOutputs []task.KV) bool {
 	top, _, _ := strings.Cut(file, "/")
-	outputs := slices.Concat(e.sh.extra().finished().Outputs, e.sh.Outputs(), lastOutputs)
+	outputs := slices.Concat(e.sh.extra().finishedItems().Outputs, e.sh.Outputs(), lastOutputs)
 	return len(outputs) > 0 && !slices.ContainsFunc(outputs, func(kv task.KV) bool { return strings.Contains(kv.Value, top) })
 }
 
@@ -314,7 +314,7 @@ func (e shardEdit) noteStartOver() {
 	if last == nil || !isInterruption(last.Outcome) || e.sh.Checkpoint() != nil {
 		return
 	}
-	work := e.work()
+	work := e.positions()
 	takesOneByOne := e.st.Asked || e.spec.Size > 0 && !e.spec.TakesAllItems()
 	if takesOneByOne {
 		work.End = work.Start + 1
@@ -327,7 +327,7 @@ func (e shardEdit) noteStartOver() {
 func (e shardEdit) noteSuccessAfterFailure() {
 	last := e.sh.lastRun()
 	if last != nil && e.spec.Retry.Blame(last.Outcome) == task.BlameTask && e.sh.Checkpoint() == nil {
-		e.noteRepeat(WarnRanAgain, e.work())
+		e.noteRepeat(WarnRanAgain, e.positions())
 	}
 }
 
@@ -362,8 +362,8 @@ func (sh *Shard) lastRun() *task.AttemptRecord {
 	return nil
 }
 
-// work returns the positions of the shard.
-func (e shardEdit) work() task.ShardRange { return e.j.positionsOf(e.i, e.k) }
+// positions returns the positions of the shard.
+func (e shardEdit) positions() task.ShardRange { return e.j.positionsOf(e.i, e.k) }
 
 // positionsOf returns the places of a shard's items in the list, the numbers of its range, or else its own number.
 func (j *Job) positionsOf(stage, shard int) task.ShardRange {

@@ -230,7 +230,7 @@ func (e shardEdit) freeze() {
 		f = FrozenTime{Fence: e.sh.Fence, Earlier: f.Earlier + f.Attempt}
 	}
 	f.On, f.Since = true, e.s.Clock
-	e.change(func(x *Extra) { x.FrozenTime = &f })
+	e.updateExtra(func(x *Extra) { x.FrozenTime = &f })
 	e.emit(task.EventFreeze, task.Event{})
 }
 
@@ -240,6 +240,6 @@ func (e shardEdit) thaw() {
 		f.Attempt = f.lasted(e.s.Clock)
 		f.On = false
 		f.Since = 0
-		e.change(func(x *Extra) { x.FrozenTime = &f })
+		e.updateExtra(func(x *Extra) { x.FrozenTime = &f })
 	}
 }
