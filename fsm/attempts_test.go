@@ -103,7 +103,7 @@ func ended(job string, t task.Fence, o task.Outcome) *Report {
 	return &Report{Node: "a", Ended: []task.Report{{Job: task.JobID(job), Fence: t, Outcome: o}}}
 }
 
-func TestShardThatCrashesAgentsFails(t *testing.T) {
+func TestShardThatCrashesNodesFails(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	for n := uint64(1); n <= 3; n++ {
@@ -358,7 +358,7 @@ func TestOnlyLeaseLossesLimitsLostLeases(t *testing.T) {
 	}
 }
 
-func TestASuccessInDoubtIsKept(t *testing.T) {
+func TestSuccessAfterStopIsKeptWithAWarning(t *testing.T) {
 	l := newLedger(t)
 	second, beside := stage("second", 1), stage("beside", 1)
 	second.Needs = []string{"first"}

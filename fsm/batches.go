@@ -373,9 +373,9 @@ func (sh *Shard) Accepted() []task.File {
 	return sh.Results()
 }
 
-// NowWith returns the number of the shard that now has a result of the given shard. That is another shard if the attempt has failed or moved
+// ShardWithResult returns the number of the shard that now has a result of the given shard. That is another shard if the attempt has failed or moved
 // since, because its finished items then become a new shard.
-func (j *Job) NowWith(stage, shard int, name string) int {
+func (j *Job) ShardWithResult(stage, shard int, name string) int {
 	has := func(sh *Shard) bool {
 		_, found := slices.BinarySearchFunc(sh.Accepted(), task.File{Name: name}, task.ByName)
 		return found

@@ -419,7 +419,7 @@ func TestAChangedItemKnowsItsFailedBatchUntilARetry(t *testing.T) {
 }
 
 // With -k, the logs of the attempts that count are together what one direct run prints. A killed task loses the end of its log.
-func TestLogsThatCountHaveEachItemOnce(t *testing.T) {
+func TestAcceptedLogsHaveEachItemOnce(t *testing.T) {
 	for seed := range int64(150) {
 		r, l := rand.New(rand.NewSource(seed)), newLedger(t)
 		spec := batchStage(1+r.Intn(30), 1+r.Intn(10))

@@ -471,9 +471,9 @@ func (s *State) StoringNode(j *Job, stage, shard int, now task.Instant) *Node {
 	return n
 }
 
-// AwayWithFiles returns the member that went away before it had stored the files of a cancelled attempt of a shard, or nil. It stores them
+// OfflineNodeWithFiles returns the member that went away before it had stored the files of a cancelled attempt of a shard, or nil. It stores them
 // when it starts again.
-func (s *State) AwayWithFiles(sh *Shard) *Node {
+func (s *State) OfflineNodeWithFiles(sh *Shard) *Node {
 	coming := sh.extra().Coming
 	if coming == nil {
 		return nil

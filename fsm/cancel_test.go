@@ -67,7 +67,7 @@ func TestACancelledTaskFailsHoweverItsAttemptEnds(t *testing.T) {
 	}
 }
 
-func TestATaskThatSucceedsWhileItIsCancelledStaysSo(t *testing.T) {
+func TestSuccessDuringACancelIsKept(t *testing.T) {
 	l, fence := withTasks(t, stage("main", 1))
 	l.ok(0, cancelShards("j1", 0, 0))
 	l.ok(0, exit("j1", 0, 0, fence, 0))
@@ -147,7 +147,7 @@ func TestACancelHitsOnlyTheCurrentItemOfABatch(t *testing.T) {
 	}
 }
 
-func TestCancelledTasksAloneAreNoFailingJob(t *testing.T) {
+func TestCancelledTasksAloneDoNotMarkAJobAsFailing(t *testing.T) {
 	for code, want := range map[int]int{0: 0, 1: 1} {
 		st := stage("main", 2)
 		st.Retry.Attempts = 1
@@ -160,7 +160,7 @@ func TestCancelledTasksAloneAreNoFailingJob(t *testing.T) {
 	}
 }
 
-func TestTheTaskOfALauncherTakesItsChildAlong(t *testing.T) {
+func TestCancellingALauncherTaskCancelsItsChild(t *testing.T) {
 	l := withLauncher(t)
 	l.ok(0, &SetQueue{Name: task.DefaultQueue, Max: new(0), PerMachine: new(0)})
 	p := l.launch("run")
@@ -174,7 +174,7 @@ func TestTheTaskOfALauncherTakesItsChildAlong(t *testing.T) {
 	}
 }
 
-func TestARetryOfAStoppingTaskSaysSo(t *testing.T) {
+func TestRetryOfAStoppingTaskIsRefusedWithTheReason(t *testing.T) {
 	l, _ := withTasks(t, stage("main", 3))
 	l.ok(0, cancelShards("j1", 0, 0))
 	results, _ := l.do(0, &RetryJob{Job: "j1", Stage: "main", Shards: []task.Range{{First: 0, Last: 0}}})
@@ -304,14 +304,14 @@ func TestNobodyWaitsForFilesThatCannotCome(t *testing.T) {
 	}
 }
 
-func TestAMachineThatStartsAgainGoesOnStoring(t *testing.T) {
+func TestRestartedNodeResumesStoringCancelledFiles(t *testing.T) {
 	l, fence := withTasks(t, stageWithResults(1))
 	l.ok(0, &CancelJob{Job: "j1"})
 	report := cancelledWithFiles(l.s.Leases.Get(fence))
 	expect := func(when string, stores, isAway bool) {
 		t.Helper()
 		storing := l.s.StoringNode(l.s.Jobs.Get("j1"), 0, 0, l.s.Clock)
-		away := l.s.AwayWithFiles(l.shard("j1", 0, 0))
+		away := l.s.OfflineNodeWithFiles(l.shard("j1", 0, 0))
 		if (storing != nil) != stores || (away != nil) != isAway {
 			t.Errorf("%s: stores %t, is away %t", when, storing != nil, away != nil)
 		}

@@ -137,7 +137,7 @@ func TestOnlyAStageWithPatternsSavesFiles(t *testing.T) {
 	}
 }
 
-func TestWhatACheckpointLeavesBehindIsNamed(t *testing.T) {
+func TestUnsavedStateOfACheckpointWarns(t *testing.T) {
 	work := task.Unsaved{Kind: task.UnsavedWork, File: "parts/1"}
 	for name, c := range map[string]struct {
 		patterns      []string
@@ -172,7 +172,7 @@ func TestWhatACheckpointLeavesBehindIsNamed(t *testing.T) {
 	}
 }
 
-func TestACheckpointTakesBackTheWarningAboutItsFile(t *testing.T) {
+func TestCheckpointClearsTheCheckpointFileWarning(t *testing.T) {
 	l := checkpointedJob(t, nil)
 	ref, fence := task.ShardRef{Job: "j1"}, l.one("j1", 0, 0)
 	note := &NoteCheckpointFile{Ref: ref, Fence: fence}
@@ -304,7 +304,7 @@ func (s *savingShard) save(digits string, afterStop bool) {
 	s.ok(0, c, c)
 }
 
-func TestShardGoesBackOnlyInsteadOfFailing(t *testing.T) {
+func TestFallbackToEarlierCheckpointIsTheLastResort(t *testing.T) {
 	const failed, succeeded = task.ShardFailed, task.ShardSucceeded
 	for name, c := range map[string]struct {
 		attempts int
@@ -344,7 +344,7 @@ func TestShardGoesBackOnlyInsteadOfFailing(t *testing.T) {
 	}
 }
 
-func TestEarlierCheckpointGivesWayUntilItIsInUse(t *testing.T) {
+func TestEarlierCheckpointFilesAreEvictableUntilInUse(t *testing.T) {
 	s := newSavingShard(t, 2)
 	for _, step := range []struct {
 		story string
@@ -366,7 +366,7 @@ func TestEarlierCheckpointGivesWayUntilItIsInUse(t *testing.T) {
 	s.needs("")
 }
 
-func TestFullLedgerStoresAStopsSaveWithoutTheEarlierOne(t *testing.T) {
+func TestFullLedgerStoresCheckpointAfterStopWithoutFallback(t *testing.T) {
 	s := newSavingShard(t, 2)
 	s.play("save:1")
 	c := checkpointWith(0, s.fence, 2, file("a-state", "2"))

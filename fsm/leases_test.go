@@ -86,7 +86,7 @@ func TestFencingTokensGrowAcrossRecoveries(t *testing.T) {
 	}
 }
 
-func TestNothingIsGrantedWhenTheTokensAreUsedUp(t *testing.T) {
+func TestNothingIsGrantedWhenFencesAreExhausted(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	if r, _ := l.do(0, &NewGeneration{AtLeast: maxGeneration + 1}); r[0].Err == nil {
@@ -297,7 +297,7 @@ func TestBroadcastKeepsItsWholeAutomaticLease(t *testing.T) {
 	}
 }
 
-func TestShardsHandedAheadAreLimitedAndComeBackUnused(t *testing.T) {
+func TestGrantsAheadAreLimitedAndGivenBackWithoutTrace(t *testing.T) {
 	s, a := New(), nodeAt("a", 1, Level)
 	a.Info.Slots = 1
 	apply := func(c Command) Result {
@@ -396,7 +396,7 @@ func TestATaskMovesOnce(t *testing.T) {
 	l.refused("conflict", stop, &MoveShard{Fence: fast, Stop: true})
 }
 
-func TestWithoutOnSlowOnlyADownloadMoves(t *testing.T) {
+func TestWithoutOnSlowOnlyADownloadingShardMoves(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, newest("a"), submit("j1", stage("main", 1)))
 	fence := l.one("j1", 0, 0)

@@ -547,7 +547,7 @@ func TestRetryOfAScheduledRunObeysOverlap(t *testing.T) {
 	l.wantStartable("s-100", "s-200")
 }
 
-func TestRetryWaitsOnlyIfAllMachinesKnowTurns(t *testing.T) {
+func TestRetryWaitsOnlyIfAllMachinesSupportIt(t *testing.T) {
 	l := badNights(t, 9, scheduled("s", task.OverlapSkip, stage("main", 1)))
 	l.ok(0, &RetryJob{Job: "s-100"})
 	l.refused("conflict", &RetryJob{Job: "s-200"})
@@ -566,7 +566,7 @@ func TestOneDueRunGoesBeforeEachRetry(t *testing.T) {
 	l.runInOrder("s-500", "s-100", "s-600", "s-200")
 }
 
-func TestRetryThatHasWaitedCostsNoDueRun(t *testing.T) {
+func TestDelayedRetryDoesNotSkipADueRun(t *testing.T) {
 	for _, overlap := range oneAtATime {
 		l := badNights(t, Level, scheduled("s", overlap, stage("main", 1)))
 		l.ok(0, &RetryJob{Job: "s-100"}, &RetryJob{Job: "s-200"}, &RetryJob{Job: "s-300"})

@@ -15,8 +15,8 @@ type Setup struct {
 	Outcome task.Outcome // of the script's last failed run
 }
 
-// SetupAgain is how long a machine that has used up its tries of a setup script is left out, while the script works on others.
-const SetupAgain = 10 * task.Minute
+// SetupCooldown is how long a machine that has used up its tries of a setup script is left out, while the script works on others.
+const SetupCooldown = 10 * task.Minute
 
 // Spent reports whether the script has failed on the machine as often as a shard may fail.
 func (s *Setup) Spent(spec *task.StageSpec) bool { return s.Fails >= spec.Retry.Attempts }
@@ -65,7 +65,7 @@ func (e shardEdit) noteSetup(o task.Outcome) {
 		if old != nil {
 			now.Fails += old.Fails
 		}
-		now.Due = e.s.Clock.Add(SetupAgain)
+		now.Due = e.s.Clock.Add(SetupCooldown)
 		if !now.Spent(e.spec) {
 			now.Due = e.s.Clock.Add(e.spec.Retry.Wait(now.Fails, uint64(e.sh.Fence)))
 		}

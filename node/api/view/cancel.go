@@ -98,7 +98,7 @@ func (v *View) comingFiles(j *fsm.Job) (out []apitype.ComingFiles) {
 	for i := range j.Stages {
 		spec := &j.Spec.Stages[i]
 		for k := 0; spec.KeepsFiles() && k < j.Stages[i].Len(); k++ {
-			n := cmp.Or(v.StoringNode(j, i, k, v.Clock), v.AwayWithFiles(j.Shard(i, k)))
+			n := cmp.Or(v.StoringNode(j, i, k, v.Clock), v.OfflineNodeWithFiles(j.Shard(i, k)))
 			if n != nil {
 				out = append(out, apitype.ComingFiles{Stage: spec.Name, Shard: k, NodeName: n.Name(), Away: !n.Online})
 			}

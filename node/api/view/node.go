@@ -22,7 +22,7 @@ func (v *View) NodeView(n *fsm.Node) apitype.NodeView {
 	info := n.Labelled()
 	m := v.members[id]
 	out := apitype.NodeView{ID: id, Name: n.Name(), Role: string(v.role(n)), State: v.nodeState(n), Since: WallTime(n.Since), OS: n.Info.OS, Arch: n.Info.Arch,
-		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: v.State.AtWork(n),
+		CPUs: n.Info.CPUs, Slots: n.Info.Slots, Version: n.Info.Version, Limits: n.Info.Limits, Labels: slices.Clone(info.Labels), Running: v.State.AttemptsRunningOn(n),
 		Addresses: slices.Clone(m.Addresses), Refusal: m.Refusal, Laptop: n.Laptop(), MACs: slices.Clone(n.Info.MACs)}
 	out.VPN = m.VPN
 	out.Connects = v.connectedBy(id)

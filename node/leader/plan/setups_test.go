@@ -71,7 +71,7 @@ func TestShardsAvoidAMachineWhoseSetupFails(t *testing.T) {
 func TestMachineTriesItsSetupAgainWhileOthersWork(t *testing.T) {
 	tier.Slow(t)
 	b := newSetupBoard(t, func(s *task.StageSpec) { s.Shards = 6000 }, "b")
-	b.run(fsm.SetupAgain)
+	b.run(fsm.SetupCooldown)
 	if b.rounds["b"] != 3 {
 		t.Fatalf("%d runs of the script", b.rounds["b"])
 	}
