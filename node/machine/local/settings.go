@@ -54,7 +54,14 @@ func (s *Store) SetSettings(v Settings) error {
 	if err != nil {
 		return err
 	}
-	return s.update(bucketMeta, func(b *bbolt.Bucket) error { return b.Put(keySettings, text) })
+	return s.update(bucketMeta, func(b *bbolt.Bucket) error {
+		if v.Rules.isSet() {
+			if err := putNumber(b, keyFormat, firstFormat); err != nil {
+				return err
+			}
+		}
+		return b.Put(keySettings, text)
+	})
 }
 
 // SetVPN stores Settings.VPN.

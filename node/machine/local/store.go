@@ -156,6 +156,9 @@ func (s *Store) CountFrom(seconds uint64) error {
 
 // The format of node.db is the lowest level of a program that can use the data folder. Programs below firstFormatLevel accept only
 // firstFormat.
+//
+// A folder with Rules always has firstFormat. A program reads the settings of a newer format as empty, so its join --replace would drop
+// --run-as without a word.
 const (
 	firstFormat      = 1
 	firstFormatLevel = 14
@@ -176,14 +179,18 @@ func (e *FormatError) Error() string {
 	return fmt.Sprintf("node.db has format %d, but this version supports only formats up to %d", e.Format, fsm.Level)
 }
 
-// RecordLevel stores the level of the node's cluster. Programs of a lower level then refuse the data folder.
+// RecordLevel stores the level of the node's cluster. Programs of a lower level then refuse the data folder, unless it has Rules.
 func (s *Store) RecordLevel(level int) error {
+	settings, err := s.Settings()
+	if err != nil {
+		return err
+	}
 	format := uint64(level)
-	if level < firstFormatLevel {
+	if level < firstFormatLevel || settings.Rules.isSet() {
 		format = firstFormat
 	}
 	var stored uint64
-	err := s.view(bucketMeta, func(b *bbolt.Bucket) error {
+	err = s.view(bucketMeta, func(b *bbolt.Bucket) error {
 		stored = max(getNumber(b, keyFormat), firstFormat)
 		return nil
 	})
