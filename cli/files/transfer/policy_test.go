@@ -179,6 +179,9 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 		"target of another command": {want: "2", kept: []string{"1"}, play: func(h *home) error {
 			return errors.Join(h.run(job{writes: "1", stepNames: "out"}), h.run(job{writes: "2", stepNames: "out", flag: "-g"}))
 		}},
+		"target to which the same command appends": {want: "2", kept: []string{"1"}, play: func(h *home) error {
+			return errors.Join(h.run(job{writes: "1", stepNames: "out", flag: "date >> out"}), h.run(job{writes: "2", stepNames: "out", flag: "date >> out"}))
+		}},
 		"target that was edited": {want: "2", kept: []string{"x"}, play: func(h *home) error {
 			err := h.run(job{writes: "1", stepNames: "out"})
 			h.put("out", "x")

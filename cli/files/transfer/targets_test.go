@@ -18,6 +18,21 @@ func TestStepReplacesTheFilesInAFolderThatItNames(t *testing.T) {
 	}
 }
 
+func TestStepAppendsOnlyIfItDoesNotClearTheFileFirst(t *testing.T) {
+	for script, want := range map[string]bool{
+		"date >> log":                    true,
+		`cat catalog >>"./log"`:          true,
+		"echo start > log; date >> log":  false,
+		"rm -f log && date >> log":       false,
+		"cc -o log main.c 2>> log.error": false,
+	} {
+		step := NewStep(&task.Spec{Stages: []task.StageSpec{{Command: []string{"sh", "-c", script}}}}, time.Time{})
+		if got := step.appendsTo("log"); got != want {
+			t.Errorf("%s: got %t, want %t", script, got, want)
+		}
+	}
+}
+
 func TestTargetWithTheSameContentGetsItsNewDate(t *testing.T) {
 	h := newHome(t)
 	first := time.Unix(1_700_000_000, 0)
