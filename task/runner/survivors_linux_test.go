@@ -137,6 +137,26 @@ func TestTaskDoesNotStartBesideItsSurvivors(t *testing.T) {
 	b.wantWarnings(exit, task.Warning{Kind: task.Survivors})
 }
 
+func TestTaskWithoutATimeoutWaitsForTheSurvivorsOfADrain(t *testing.T) {
+	b := newPowerlessRunner(t)
+	drain := func(x task.ExecutionID, _ task.StopReason, grace task.Millis) {
+		b.stopInGuard(x, task.StopDrain, grace)
+	}
+	pid, _ := b.stopped(asAnotherUser+hangsAsAnotherUser+"; true", drain, 0)
+	next := b.start(script("true"), far())
+	b.until("the next attempt waits", func() bool {
+		b.backend.mu.Lock()
+		defer b.backend.mu.Unlock()
+		return len(b.backend.progress) > 0
+	})
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	if o := b.exit(next).Outcome; o.End != task.EndExited {
+		t.Errorf("got %+v, want the attempt to run after the survivor", o)
+	}
+}
+
 func TestOtherTasksAreNotBlamedForASurvivor(t *testing.T) {
 	for name, text := range map[string]string{
 		"an orphan":         asAnotherUser + hangsAsAnotherUser + "; true",
