@@ -53,17 +53,17 @@ type RuleSetting struct {
 
 // Limits on stored alerts, channels and messages.
 const (
-	maxAlerts     = 1000
-	MaxOpenAlerts = 500
-	alertMemory   = 90 * task.Day
-	reopenWithin  = task.Hour // a problem that returns within this time reopens its alert
-	maxFailing    = 1000
-	maxChannels   = 50
-	maxURL        = task.MaxJobFileBytes + 64 // large, because a channel that runs a job stores the job file in its URL
-	maxSilences   = 200
-	maxRules      = 100
-	// restoredGap is added to the message counter after a restore, so that new messages do not reuse the ids of those sent after the backup.
-	restoredGap = 1 << 20
+	maxAlerts            = 1000
+	MaxOpenAlerts        = 500
+	closedAlertRetention = 90 * task.Day
+	reopenWithin         = task.Hour // a problem that returns within this time reopens its alert
+	maxFailing           = 1000
+	maxChannels          = 50
+	maxURL               = task.MaxJobFileBytes + 64 // large, because a channel that runs a job stores the job file in its URL
+	maxSilences          = 200
+	maxRules             = 100
+	// messageIDGapAfterRestore is added to the message counter after a restore, so that new messages do not reuse the ids of those sent after the backup.
+	messageIDGapAfterRestore = 1 << 20
 )
 
 // Get returns the alert with the given id, or nil.
@@ -91,13 +91,13 @@ func (a *Alerts) find(rule string, about task.Subject) int {
 
 // Channel returns the channel with the given name, or nil.
 func (a *Alerts) Channel(name string) *task.Channel {
-	if i, found := a.channel(name); found {
+	if i, found := a.channelIndex(name); found {
 		return a.Channels[i]
 	}
 	return nil
 }
 
-func (a *Alerts) channel(name string) (int, bool) {
+func (a *Alerts) channelIndex(name string) (int, bool) {
 	return slices.BinarySearchFunc(a.Channels, name, func(c *task.Channel, name string) int { return strings.Compare(c.Name, name) })
 }
 
@@ -109,8 +109,8 @@ func (s *State) PublicName() string {
 	return cmp.Or(s.Cluster.Name, s.Nodes.list[0].Name())
 }
 
-// jobEnded updates the list of job names whose most recent run has failed. It ignores cancelled jobs.
-func (a *Alerts) jobEnded(j *Job, uptime task.Millis) {
+// updateFailing updates the list of job names whose most recent run has failed. It ignores cancelled jobs.
+func (a *Alerts) updateFailing(j *Job, uptime task.Millis) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
 	wasCancelled := j.State == task.JobCancelled || j.FailedOnlyByCancel() // that is no failure, and has fixed none
 	if wasCancelled || !failed && len(a.Failing) == 0 {
@@ -170,7 +170,7 @@ func (c *SetAlert) apply(s *State) Result {
 		event.Kind = task.EventAlertOpen
 		event.Job = in.Job
 		event.Reason = al.ID + ": " + in.Text
-		al.describe(&in)
+		al.updateDetails(&in)
 	case AlertClose, AlertForget:
 		al.Until, al.Closed = task.Moment(s.Wall), s.Uptime
 		if c.Action == AlertForget {
@@ -185,7 +185,7 @@ func (c *SetAlert) apply(s *State) Result {
 	default:
 		return refuse(task.ErrInvalid, "", "unknown action %q for an alert", clipID(c.Action))
 	}
-	a.List = replaced(a.List, i, func(old *Alert) { *old = al })
+	a.List = withUpdated(a.List, i, func(old *Alert) { *old = al })
 	s.emit(event)
 	return Result{}
 }
@@ -199,8 +199,8 @@ func (c *SetAlert) open(s *State, i int) Result {
 	}
 	in.Since = cmp.Or(in.Since, task.Moment(s.Wall))
 	if i >= 0 && s.Uptime-a.List[i].Closed < reopenWithin {
-		a.List = replaced(a.List, i, func(al *Alert) {
-			al.describe(&in)
+		a.List = withUpdated(a.List, i, func(al *Alert) {
+			al.updateDetails(&in)
 			al.Times = al.Times + 1
 			al.Until = 0
 			al.AckedBy = ""
@@ -211,14 +211,14 @@ func (c *SetAlert) open(s *State, i int) Result {
 		if open := without(a.List, func(al *Alert) bool { return !al.Open() }); len(open) >= MaxOpenAlerts {
 			return refuse(task.ErrTooLarge, "", "the cluster has reached its limit of %d open alerts", len(open))
 		}
-		list := without(a.List, func(al *Alert) bool { return !al.Open() && s.Uptime-al.Closed > alertMemory })
+		list := without(a.List, func(al *Alert) bool { return !al.Open() && s.Uptime-al.Closed > closedAlertRetention })
 		if len(list) >= maxAlerts {
 			oldest := slices.IndexFunc(list, func(al *Alert) bool { return !al.Open() })
 			list = slices.Delete(list, oldest, oldest+1)
 		}
 		a.Opened++
 		al := &Alert{Alert: task.Alert{ID: "a" + itoa(int(a.Opened)), Rule: in.Rule, Subject: in.Subject, Since: in.Since}, Opened: s.Uptime}
-		al.describe(&in)
+		al.updateDetails(&in)
 		a.List, i = append(list, al), len(list)
 	}
 	if al := a.List[i]; c.Known { // the record was just copied or created, so it may be changed in place
@@ -233,8 +233,8 @@ func (c *SetAlert) open(s *State, i int) Result {
 	return Result{}
 }
 
-// describe updates the fields of an alert that may change while it is open.
-func (al *Alert) describe(in *task.Alert) {
+// updateDetails updates the fields of an alert that may change while it is open.
+func (al *Alert) updateDetails(in *task.Alert) {
 	al.Severity, al.Job = in.Severity, in.Job
 	al.Text, al.Fix = clipText(in.Text), clipText(in.Fix)
 }
@@ -251,7 +251,7 @@ type SetChannel struct {
 
 func (c *SetChannel) apply(s *State) Result {
 	a := &s.Alerts
-	i, found := a.channel(c.Name)
+	i, found := a.channelIndex(c.Name)
 	event := task.Event{Kind: task.EventChannelSet, Reason: clipID(c.Name), By: clipText(c.By)}
 	switch {
 	case c.Remove && !found:
@@ -261,7 +261,7 @@ func (c *SetChannel) apply(s *State) Result {
 		s.dropMessagesOf(c.Name)
 		for k, al := range a.List {
 			if slices.ContainsFunc(al.Told, func(t Told) bool { return t.Channel == c.Name }) {
-				a.List = replaced(a.List, k, func(al *Alert) { al.forget(c.Name) })
+				a.List = withUpdated(a.List, k, func(al *Alert) { al.clearNotified(c.Name) })
 			}
 		}
 		event.Kind = task.EventChannelRemove
@@ -278,7 +278,7 @@ func (c *SetChannel) apply(s *State) Result {
 	case !found:
 		a.Channels = slices.Insert(slices.Clone(a.Channels), i, &task.Channel{Name: c.Name, Min: task.SeverityLow})
 	}
-	channels := replaced(a.Channels, i, func(ch *task.Channel) {
+	channels := withUpdated(a.Channels, i, func(ch *task.Channel) {
 		ch.By = event.By
 		if c.URL != nil && *c.URL != ch.URL.Reveal() {
 			ch.URL, ch.Problem = task.SecretURL(*c.URL), ""

@@ -163,7 +163,7 @@ func TestAlertsAreBounded(t *testing.T) {
 	if n := len(slices.DeleteFunc(slices.Clone(l.s.Alerts.List), func(a *Alert) bool { return !a.Open() })); n != MaxOpenAlerts {
 		t.Errorf("%d open alerts", n)
 	}
-	l.s.Uptime += alertMemory
+	l.s.Uptime += closedAlertRetention
 	l.lead(task.Hour)
 	l.ok(0, closed("open1"), opened("last"))
 	if n := len(l.s.Alerts.List); n != MaxOpenAlerts+1 {

@@ -36,7 +36,7 @@ type Next struct {
 func (*Next) Needs() task.Feature { return task.NextItem }
 
 func (c *Next) apply(s *State) Result {
-	if problem := checkStored(c.Step.Results, c.Step.Keepers); problem != nil {
+	if problem := checkResultFiles(c.Step.Results, c.Step.Keepers); problem != nil {
 		return Result{Err: problem}
 	}
 	e, problem := s.editWithFence(c.Ref, c.Fence, "request for the next item")
@@ -232,7 +232,7 @@ func (j *Job) Batched(stage int) bool { return j.Spec.Stages[stage].Size > 0 || 
 
 // Items returns the list of a stage's items, or nil if it has none.
 func (j *Job) Items(stage int) []string {
-	if dynamic(&j.Spec.Stages[stage]) {
+	if hasDynamicShards(&j.Spec.Stages[stage]) {
 		return j.Stages[stage].Items
 	}
 	return j.Spec.Stages[stage].Items

@@ -75,12 +75,12 @@ func (e jobEdit) cancel(c cancellation) {
 		j.CancelledBy = c.by
 	}
 	e.setKeepsFiles(c.keepsFiles)
-	e.noteStop()
+	e.recordStoppedLauncher()
 	e.emit(c.kind, task.Event{Reason: c.reason, By: c.by})
 	j.Closing = e.sparesCleanup()
 	if j.Closing {
 		j.Paused, j.StartedUptime = false, e.s.Uptime
-		e.s.Jobs.watch(j)
+		e.s.Jobs.addExpiryTimer(j)
 	}
 	e.stopStages()
 }
@@ -294,7 +294,7 @@ func (e shardEdit) countCancelled(by int64) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	e.st.cancelled.shards += by
 	e.st.cancelled.items += by * r.Len()
-	e.st.cancelled.excused += by * e.j.excusedItems(e.i, e.k)
+	e.st.cancelled.excused += by * e.j.exemptItemCount(e.i, e.k)
 }
 
 // lostByCancel returns how much of lostWork a person has cancelled, without the items that have an excuse.
@@ -345,7 +345,7 @@ func (j *Job) BestOutcome(stage int) (most, needed int64) {
 			hit = j.CancelledItems(stage, k)
 		}
 		lost += hit
-		excused += min(hit, j.excusedItems(stage, k))
+		excused += min(hit, j.exemptItemCount(stage, k))
 	}
 	return total - lost, j.Spec.Stages[stage].Success.Needed(total - excused)
 }
@@ -497,7 +497,7 @@ type KeepFiles struct {
 func (*KeepFiles) Needs() task.Feature { return task.CancelledFiles }
 
 func (c *KeepFiles) apply(s *State) Result {
-	if problem := checkStored(c.Files, nil); problem != nil {
+	if problem := checkResultFiles(c.Files, nil); problem != nil {
 		return Result{Err: problem}
 	}
 	if !s.WantsFiles(c.Ref, c.Fence) {

@@ -42,8 +42,8 @@ func recordsSize(jobs, stages, shards, extras int) int64 {
 	return int64(jobs)*jobSize + int64(stages)*stageSize + int64(shards)*shardSize + int64(extras)*extraSize
 }
 
-// measure returns the bytes of the spec's JSON and of its decoded form. An item without escapes is only a pointer into the JSON.
-func (sp *Spec) measure() int64 {
+// computeSize returns the bytes of the spec's JSON and of its decoded form. An item without escapes is only a pointer into the JSON.
+func (sp *Spec) computeSize() int64 {
 	size := 2 * int64(len(sp.JSON))
 	for i := range sp.Stages {
 		st := &sp.Stages[i]
@@ -90,8 +90,8 @@ func (s *State) BoundFor(commands []Command) int64 {
 	return Bound
 }
 
-// forNewJobs returns how much of a bound new jobs may fill. The rest is for the checkpoints, outputs and results of those that run.
-func forNewJobs(bound int64) int64 { return bound - bound/20 }
+// limitForNewJobs returns how much of a bound new jobs may fill. The rest is for the checkpoints, outputs and results of those that run.
+func limitForNewJobs(bound int64) int64 { return bound - bound/20 }
 
 // NoRoomFor returns the error for a submit that certainly does not fit, so that its list need not be sent to all members first.
 func (s *State) NoRoomFor(c *SubmitJob, spec *task.Spec) *task.Problem {
@@ -100,7 +100,7 @@ func (s *State) NoRoomFor(c *SubmitJob, spec *task.Spec) *task.Problem {
 	if _, repeated := s.repeatedSubmit(c.RequestID); bound == 0 || mayExist || repeated {
 		return nil
 	}
-	return s.exceeds(forNewJobs(bound), c.size, nil)
+	return s.checkLimit(limitForNewJobs(bound), c.size, nil)
 }
 
 // checkSpace returns an error if the ledger cannot take more bytes for running work. Shrinking is always allowed.
@@ -108,7 +108,7 @@ func (s *State) checkSpace(more int64) *task.Problem {
 	switch {
 	case more <= 0:
 	case s.bound > 0:
-		return s.exceeds(s.bound, more, nil)
+		return s.checkLimit(s.bound, more, nil)
 	case s.weight()+more > maxWeight:
 		return task.NewProblem(task.ErrTooLarge, tooHeavy(), "Remove finished jobs earlier (retain), or keep large data on a shared folder.")
 	}
@@ -127,7 +127,7 @@ func (s *State) checkSpaceForSpec(spec *Spec, job int64) *task.Problem {
 	case job == 0:
 		return nil
 	}
-	return s.exceeds(forNewJobs(s.bound), job, spec)
+	return s.checkLimit(limitForNewJobs(s.bound), job, spec)
 }
 
 // checkSpaceForStage returns an error if the ledger cannot take the items and shards of a stage that opens.
@@ -138,11 +138,11 @@ func (s *State) checkSpaceForStage(st *Stage, shards int) *task.Problem {
 	return s.checkSpace(st.weight() + recordsSize(0, 0, shards, 0))
 }
 
-// exceeds returns an error if more bytes would take the ledger above a limit, even after all deletable jobs were deleted. The spec kept is
+// checkLimit returns an error if more bytes would take the ledger above a limit, even after all deletable jobs were deleted. The spec kept is
 // about to be used, so it does not count as freed.
-func (s *State) exceeds(limit, more int64, kept *Spec) *task.Problem {
+func (s *State) checkLimit(limit, more int64, kept *Spec) *task.Problem {
 	if _, short := s.jobsToDelete(s.Size()+more-limit, kept); short > 0 {
-		return task.NewProblem(task.ErrTooLarge, ledgerFull(limit, short), s.roomHint())
+		return task.NewProblem(task.ErrTooLarge, ledgerFull(limit, short), s.ledgerFullHint())
 	}
 	return nil
 }
@@ -194,12 +194,12 @@ func (j *Job) leftNoFiles() bool {
 	return j.Started == 0 || j.State == task.JobCancelled && !succeeded
 }
 
-// makeRoom deletes finished jobs until the ledger has room for running work again, and returns their ids.
-func (s *State) makeRoom() (deleted []task.JobID) {
-	excess := s.Size() - forNewJobs(s.bound)
+// evictFinishedJobs deletes finished jobs until the ledger has room for running work again, and returns their ids.
+func (s *State) evictFinishedJobs() (deleted []task.JobID) {
+	excess := s.Size() - limitForNewJobs(s.bound)
 	jobs, _ := s.jobsToDelete(excess, nil)
-	if len(jobs) > 1 && s.Nodes.allHave(deletingOnlyNeeded) {
-		jobs = onlyNeeded(jobs, excess)
+	if len(jobs) > 1 && s.Nodes.allHave(pruningEvictions) {
+		jobs = pruneEvictions(jobs, excess)
 	}
 	for _, j := range jobs {
 		s.deleteEarly(j)
@@ -209,12 +209,12 @@ func (s *State) makeRoom() (deleted []task.JobID) {
 	return deleted
 }
 
-// deletingOnlyNeeded is the level from which makeRoom uses onlyNeeded.
-var deletingOnlyNeeded = task.Feature{Level: 7}
+// pruningEvictions is the level from which makeRoom uses onlyNeeded.
+var pruningEvictions = task.Feature{Level: 7}
 
-// onlyNeeded removes from a list of jobs to delete each one without which the others still free the given bytes. It tries small jobs first,
+// pruneEvictions removes from a list of jobs to delete each one without which the others still free the given bytes. It tries small jobs first,
 // so that many jobs stay. Of equal ones, it tries the last of the list first.
-func onlyNeeded(jobs []*Job, bytes int64) []*Job {
+func pruneEvictions(jobs []*Job, bytes int64) []*Job {
 	going := map[*Spec]int{}
 	frees := func(j *Job) int64 {
 		if going[j.Spec] == j.Spec.users { // a spec goes only with all its users
@@ -242,8 +242,8 @@ func onlyNeeded(jobs []*Job, bytes int64) []*Job {
 	return slices.DeleteFunc(jobs, func(j *Job) bool { return spared[j] })
 }
 
-// roomHint tells a person how to make room. It names the largest finished job that is not deletable, and then the largest unfinished job.
-func (s *State) roomHint() string {
+// ledgerFullHint tells a person how to make room. It names the largest finished job that is not deletable, and then the largest unfinished job.
+func (s *State) ledgerFullHint() string {
 	var largest [2]*Job // of the unfinished jobs, and of the finished ones that are not deletable
 	sizeOf := func(j *Job) int64 { return j.size() + j.Spec.size }
 	for j := range s.Jobs.Each {

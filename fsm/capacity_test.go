@@ -81,7 +81,7 @@ func TestOnlyNeededJobsGiveWay(t *testing.T) {
 			id := fmt.Sprint("j", i+1)
 			l.ok(task.Second, submit(id, stage("main", shards)), &CancelJob{Job: task.JobID(id)})
 		}
-		if r := l.bounded(testBound, submit("j4", stage("main", c.shards))); fmt.Sprint(r.Deleted) != c.deleted || l.s.Size() > forNewJobs(testBound) {
+		if r := l.bounded(testBound, submit("j4", stage("main", c.shards))); fmt.Sprint(r.Deleted) != c.deleted || l.s.Size() > limitForNewJobs(testBound) {
 			t.Errorf("%+v: %+v, and the ledger has %d bytes", c, r, l.s.Size())
 		}
 	}
@@ -167,7 +167,7 @@ func TestFiveLongListsFit(t *testing.T) {
 	st := stage("main", task.MaxShards)
 	st.Items = slices.Repeat([]string{strings.Repeat("x", 27)}, st.Shards)
 	spec, _ := newSpec(string(submit("j1", st).Spec), "")
-	if five := 5 * (spec.size + newJobSize(&spec.Spec)); five > forNewJobs(Bound) {
+	if five := 5 * (spec.size + newJobSize(&spec.Spec)); five > limitForNewJobs(Bound) {
 		t.Errorf("they take %d bytes", five)
 	}
 }

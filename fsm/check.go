@@ -13,7 +13,7 @@ import (
 // Tests call it after each step.
 func (s *State) Check() error {
 	c := checker{s: s}
-	c.cards()
+	c.gpus()
 	return cmp.Or(c.records(), c.index())
 }
 
@@ -112,7 +112,7 @@ func (c *checker) job(j *Job) string {
 	for i := range j.Stages {
 		st := &j.Stages[i]
 		open = open || st.State == task.StageOpen
-		p := cmp.Or(c.stage(j, i), c.kept(j, i))
+		p := cmp.Or(c.stage(j, i), c.keptShards(j, i))
 		if j.State.Final() && !st.State.Done() {
 			p = "the stage is unfinished, but its job has ended"
 		}
@@ -140,7 +140,7 @@ func (c *checker) stage(j *Job, i int) string {
 	succeeded := int(st.Counts[task.ShardSucceeded])
 	ended := n - pending - st.Active()
 	span, first := j.Span(i), spec.Shards // first is the number of shards before any was divided
-	if dynamic(spec) {
+	if hasDynamicShards(spec) {
 		first = spec.ShardsFor(len(st.Items)) + len(st.Pins)
 	}
 	switch {
@@ -179,8 +179,8 @@ func (c *checker) stage(j *Job, i int) string {
 	return ""
 }
 
-// kept checks what a retry with KeepFinished leaves in a stage.
-func (c *checker) kept(j *Job, i int) string {
+// keptShards checks what a retry with KeepFinished leaves in a stage.
+func (c *checker) keptShards(j *Job, i int) string {
 	st := &j.Stages[i]
 	waitsForList := st.Len() == 0 && j.Spec.Stages[i].ShardsFrom != "" && st.State != task.StageSucceeded
 	if len(st.Kept) > 0 && !waitsForList {
@@ -261,7 +261,7 @@ func (c *checker) index() error {
 			c.add("inconsistent index: %s: got %v, want %v", what, have, want)
 		}
 	}
-	fresh := s.records()
+	fresh := s.copyRecords()
 	fresh.specs = s.specs
 	fresh.Jobs.table = fresh.Jobs.table.Fork()
 	fresh.Jobs.Each(func(j *Job) bool { fresh.Jobs.write(j.Seq); return true })
@@ -279,7 +279,7 @@ func (c *checker) index() error {
 	same("leases", s.Leases.Len(), fresh.Leases.Len())
 	same("schedules with runs", len(s.Schedules.runs), len(fresh.Schedules.runs))
 	same("schedules with waiting retries", len(s.Schedules.retries), len(fresh.Schedules.retries))
-	same("all timers are set", s.waits.Has(&fresh.waits) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.ends.Has(&fresh.Keys.ends), true)
+	same("all timers are set", s.retryTimers.Has(&fresh.retryTimers) && s.Jobs.expiries.Has(&fresh.Jobs.expiries) && s.Keys.expiries.Has(&fresh.Keys.expiries), true)
 	if fresh.Leases.Len() > 0 {
 		same("no lease ends before Leases.due", s.Leases.earliestDue <= fresh.Leases.earliestDue, true)
 	}

@@ -127,7 +127,7 @@ func checkCheckpointFiles(set *task.CheckpointFiles) *task.Problem {
 	case !hasValidMarks(set):
 		malformed = problemf(task.ErrInvalid, "", "a checkpoint lists too many open or revived files, or one without a relative name")
 	}
-	return cmp.Or(malformed, checkStored(set.Files, set.Keepers))
+	return cmp.Or(malformed, checkResultFiles(set.Files, set.Keepers))
 }
 
 // CheckpointFiles returns the files that belong to the shard's checkpoint, or nil if it was saved without any pattern.

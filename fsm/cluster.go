@@ -104,7 +104,7 @@ func (c *Elected) apply(s *State) Result {
 	}
 	s.Cluster.Leader = c.Node
 	s.Cluster.Term = c.Term
-	s.parts = parts{}
+	s.parts = specParts{}
 	s.emit(task.Event{Kind: task.EventLeaderElected, Node: c.Node, NodeName: s.Nodes.name(c.Node)})
 	return Result{}
 }
@@ -126,7 +126,7 @@ func (c *NewGeneration) apply(s *State) Result {
 	}
 	s.Cluster.Generation, s.Cluster.Fence = next, 0
 	s.Cluster.OnlyVoter = "" // that machine may be the one that was lost
-	s.Alerts.Sent += restoredGap
+	s.Alerts.Sent += messageIDGapAfterRestore
 	s.emit(task.Event{Kind: task.EventClusterInit, Reason: "generation " + strconv.FormatUint(next, 10) + ": " + clipText(c.Reason), By: clipText(c.By)})
 	return Result{}
 }

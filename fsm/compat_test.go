@@ -337,7 +337,7 @@ func showsAll(seed int64) int {
 		w.learn(b, results)
 		for k, r := range results {
 			if r.Err == nil {
-				accepted[numbers[reflect.TypeOf(b.Commands[k])]] = true
+				accepted[commandNumbers[reflect.TypeOf(b.Commands[k])]] = true
 			}
 		}
 		for _, e := range events {

@@ -39,9 +39,9 @@ func (ts Tokens) NextExpiry(uptime task.Millis) (at task.Millis, ok bool) {
 	return at, ok
 }
 
-// use decrements the remaining uses of a join or login token.
-func (ts *Tokens) use(i int) *JoinToken {
-	*ts = replaced(*ts, i, func(t *JoinToken) { t.Uses-- })
+// consume decrements the remaining uses of a join or login token.
+func (ts *Tokens) consume(i int) *JoinToken {
+	*ts = withUpdated(*ts, i, func(t *JoinToken) { t.Uses-- })
 	return (*ts)[i]
 }
 
@@ -102,7 +102,7 @@ func (*ShortenToken) Needs() task.Feature { return task.Feature{Level: 6} }
 
 func (c *ShortenToken) apply(s *State) Result {
 	if i := slices.IndexFunc(s.Tokens, func(t *JoinToken) bool { return t.ID == c.ID }); i >= 0 {
-		s.Tokens = replaced(s.Tokens, i, func(t *JoinToken) { t.Until = min(t.Until, max(c.Until, 0)) })
+		s.Tokens = withUpdated(s.Tokens, i, func(t *JoinToken) { t.Until = min(t.Until, max(c.Until, 0)) })
 	}
 	return Result{}
 }
@@ -125,7 +125,7 @@ func (c *AdmitNode) apply(s *State) Result {
 	n := &Node{Info: task.NodeInfo{Name: c.Name}, WorkerOnly: c.Worker, Key: bytes.Clone(c.Key)}
 	ev := task.Event{Kind: task.EventNodeJoin, Node: c.Node, NodeName: c.Name}
 	if i := s.Tokens.find(c.TokenHash, s.Uptime, false); i >= 0 {
-		t := s.Tokens.use(i)
+		t := s.Tokens.consume(i)
 		n.Admitted, n.WorkerOnly = t.ID, n.WorkerOnly || t.Worker
 		ev.By, ev.Reason = t.By, "token "+t.ID
 		s.emit(task.Event{Kind: task.EventTokenUse, Reason: t.ID, Node: c.Node, NodeName: c.Name})
@@ -218,7 +218,7 @@ func (c *AdmitClient) apply(s *State) Result {
 	if refusal := c.Refusal(s); refusal != nil || s.Clients.Get(c.ID) != nil {
 		return Result{Err: refusal, Existed: refusal == nil}
 	}
-	t := s.Tokens.use(s.Tokens.find(c.TokenHash, s.Uptime, true))
+	t := s.Tokens.consume(s.Tokens.find(c.TokenHash, s.Uptime, true))
 	s.Clients = append(slices.Clip(s.Clients), &Client{ID: c.ID, Name: c.Name, Role: t.Role, Key: bytes.Clone(c.Key), By: t.By, Created: s.Wall, Admitted: t.ID})
 	s.emit(task.Event{Kind: task.EventTokenUse, Reason: t.ID})
 	s.emit(task.Event{Kind: task.EventClientAdmit, Reason: c.Name + " as " + string(t.Role), By: t.By})

@@ -6,8 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// journal collects the audit events of the Raft entry that is being applied.
-type journal struct {
+// auditBuffer collects the audit events of the Raft entry that is being applied.
+type auditBuffer struct {
 	buffer   []task.Event // reusable storage for the next events; may be nil
 	events   []task.Event
 	expected int          // estimated number of events
@@ -17,10 +17,10 @@ type journal struct {
 // emit adds an event to the audit log.
 func (s *State) emit(e task.Event) {
 	s.audit.releases.flush(s)
-	s.append(e)
+	s.appendEvent(e)
 }
 
-func (s *State) append(e task.Event) {
+func (s *State) appendEvent(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
 		a.events, a.buffer = slices.Grow(a.buffer, a.expected), nil // allocate the slice once, because events are expensive to copy
@@ -32,9 +32,9 @@ func (s *State) append(e task.Event) {
 	a.events = append(a.events, e)
 }
 
-// likelyEvents estimates how many audit events an entry produces. It prefers to overestimate, because growing the slice of events is
+// estimateEvents estimates how many audit events an entry produces. It prefers to overestimate, because growing the slice of events is
 // expensive.
-func (entry *Entry) likelyEvents() int {
+func (entry *Entry) estimateEvents() int {
 	n := 8
 	for _, c := range entry.Commands {
 		switch c := c.(type) {
@@ -99,7 +99,7 @@ func (g *releaseGroup) flush(s *State) {
 		return
 	}
 	g.event.Shards = task.FormatRanges(g.shards)
-	s.append(g.event)
+	s.appendEvent(g.event)
 	g.shards = g.shards[:0]
 }
 

@@ -303,7 +303,7 @@ func TestEveryActionIsAudited(t *testing.T) {
 		{&SetAlert{Alert: task.Alert{ID: "a1"}, Action: AlertAck, By: "anna"}, []task.EventKind{task.EventAlertAck}},
 		{&SetChannel{Name: "phone", URL: new("https://example.com"), By: "anna"}, []task.EventKind{task.EventChannelSet}},
 		{&StartNotification{Channel: "phone", Kind: task.NotifyOpened, Group: "machines", Alerts: []string{"a1"}}, []task.EventKind{task.EventNotifyStart}},
-		{&FinishNotification{Channel: "phone", Number: restoredGap + 1}, []task.EventKind{task.EventNotifyEnd}},
+		{&FinishNotification{Channel: "phone", Number: messageIDGapAfterRestore + 1}, []task.EventKind{task.EventNotifyEnd}},
 		{closed("silent"), []task.EventKind{task.EventAlertClose}},
 		{&SetChannel{Name: "phone", Remove: true, By: "anna"}, []task.EventKind{task.EventChannelRemove}},
 		{&SetSilence{Only: "node=a", Until: 1 << 60, By: "anna"}, []task.EventKind{task.EventSilenceSet}},

@@ -12,8 +12,8 @@ import (
 // Execs returns the sequence numbers of the unfinished execs, oldest first. The caller must not change the list.
 func (js *Jobs) Execs() []int { return js.execs }
 
-// apartList returns the list of unfinished jobs that are placed apart from the others, or nil if a job belongs to none.
-func (js *Jobs) apartList(j *Job) *[]int {
+// specialListOf returns the list of unfinished jobs that are placed apart from the others, or nil if a job belongs to none.
+func (js *Jobs) specialListOf(j *Job) *[]int {
 	switch {
 	case j.Spec.IsExec():
 		return &js.execs
@@ -54,7 +54,7 @@ func (s *State) checkExec(spec *Spec) *task.Problem {
 		return nil
 	}
 	st := &spec.Stages[0]
-	isOneTask := len(spec.Stages) == 1 && st.Shards == 1 && len(st.Items) == 0 && st.Range == nil && !dynamic(st)
+	isOneTask := len(spec.Stages) == 1 && st.Shards == 1 && len(st.Items) == 0 && st.Range == nil && !hasDynamicShards(st)
 	booksNothing := st.Resources == task.Resources{NoSlot: true}
 	startsOnceAndSoon := st.StartsOnce() && st.Retry.Attempts == 1 && spec.StartWithin > 0 && spec.Schedule == nil
 	if !isOneTask || !booksNothing || !startsOnceAndSoon {

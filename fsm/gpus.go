@@ -65,9 +65,9 @@ func MayOverlap(a, b task.GPU) bool {
 // GPUs returns the GPUs that the shard's lease holds. The caller must not modify them.
 func (sh *Shard) GPUs() []task.GPU { return sh.extra().GPUs }
 
-// cardsFor returns the GPUs that the grant names, and whether they have room for one more attempt of the stage. See "no GPU is
+// gpusToReserve returns the GPUs that the grant names, and whether they have room for one more attempt of the stage. See "no GPU is
 // booked beyond its size" in cli/tests/rules/LAWS.md.
-func (c *Grant) cardsFor(e stageEdit, n *Node) (held []task.GPU, ok bool) {
+func (c *Grant) gpusToReserve(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 	r := e.spec.Resources
 	if len(c.GPUs) != r.Cards() || len(c.GPUs) == 0 {
 		return nil, len(c.GPUs) == r.Cards()
@@ -105,14 +105,14 @@ func (c *RegisterNode) Needs() task.Feature {
 	return task.Feature{}
 }
 
-// cardsFit reports whether a node's GPUs are within the limits, and each can be told from the others.
-func cardsFit(n *task.NodeInfo) bool {
+// hasValidGPUs reports whether a node's GPUs are within the limits, and each can be told from the others.
+func hasValidGPUs(n *task.NodeInfo) bool {
 	if len(n.GPUs) > task.MaxGPUs || len(n.GPUs) > 0 && n.GPUsOff {
 		return false
 	}
 	for i, g := range n.GPUs {
 		clashes := func(o task.GPU) bool { return o.Index == g.Index || o.ID == g.ID || o.Vendor != g.Vendor }
-		if g.Vendor == "" || max(len(g.Vendor), len(g.ID), len(g.Name)) > task.MaxGPUText || outsideOf(g.MemoryMB, task.MaxResourceMB) ||
+		if g.Vendor == "" || max(len(g.Vendor), len(g.ID), len(g.Name)) > task.MaxGPUText || outOfRange(g.MemoryMB, task.MaxResourceMB) ||
 			slices.ContainsFunc(n.GPUs[:i], clashes) {
 			return false
 		}
@@ -162,8 +162,8 @@ func (s *State) gpuLevel() int {
 	return task.FirstLevel
 }
 
-// cards checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.
-func (c *checker) cards() {
+// gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.
+func (c *checker) gpus() {
 	for _, n := range c.s.Nodes.list {
 		for _, l := range c.s.Leases.Of(n.Info.ID) {
 			j := c.s.Jobs.BySeq(l.Seq)

@@ -17,7 +17,7 @@ type jobIndex struct {
 	small    ready.Jobs    // such a shard needs only a slot
 	large    ready.Jobs    // such a shard needs more than a slot and its CPU
 	undoing  ready.Jobs    // such a shard is of a cleanup with undoes
-	begun    ready.Jobs    // they have started a task, and are not held
+	started  ready.Jobs    // they have started a task, and are not held
 }
 
 type personJobs struct {
@@ -32,25 +32,25 @@ func (x *jobIndex) update(j *Job) {
 		return
 	}
 	isReady := j.hasReadyShard()
-	isSmall := isReady && j.hasReady(j.isSmall)
-	isLarge := isReady && j.hasReady(j.isLarge)
+	isSmall := isReady && j.hasReadyStage(j.isSmall)
+	isLarge := isReady && j.hasReadyStage(j.isLarge)
 	x.setReady(j, isSmall, isLarge)
-	x.undoing.Set(j.Priority, j.Seq, isReady && j.hasReady(j.Undoes))
-	x.begun.Set(j.Priority, j.Seq, j.State == task.JobRunning && !j.IsHeld())
+	x.undoing.Set(j.Priority, j.Seq, isReady && j.hasReadyStage(j.Undoes))
+	x.started.Set(j.Priority, j.Seq, j.State == task.JobRunning && !j.IsHeld())
 }
 
 // remove takes a job out of all sets, before its priority changes.
 func (x *jobIndex) remove(j *Job) {
 	x.setReady(j, false, false)
 	x.undoing.Set(j.Priority, j.Seq, false)
-	x.begun.Set(j.Priority, j.Seq, false)
+	x.started.Set(j.Priority, j.Seq, false)
 }
 
 func (x *jobIndex) setReady(j *Job, isSmall, isLarge bool) {
 	if x.small.Has(j.Priority, j.Seq) == isSmall && x.large.Has(j.Priority, j.Seq) == isLarge {
 		return
 	}
-	own := x.of(j.person)
+	own := x.forPerson(j.person)
 	x.ready.Set(j.Priority, j.Seq, isSmall || isLarge)
 	x.small.Set(j.Priority, j.Seq, isSmall)
 	x.large.Set(j.Priority, j.Seq, isLarge)
@@ -58,8 +58,8 @@ func (x *jobIndex) setReady(j *Job, isSmall, isLarge bool) {
 	own.large.Set(j.Priority, j.Seq, isLarge)
 }
 
-// of returns the ready jobs of a person. A new person replaces those who have none.
-func (x *jobIndex) of(person task.Person) *personJobs {
+// forPerson returns the ready jobs of a person. A new person replaces those who have none.
+func (x *jobIndex) forPerson(person task.Person) *personJobs {
 	compare := func(p *personJobs, wanted task.Person) int { return cmp.Compare(p.person, wanted) }
 	i, found := slices.BinarySearchFunc(x.byPerson, person, compare)
 	if !found {
@@ -76,7 +76,7 @@ func (x *jobIndex) sizes() [5]int {
 	for _, p := range x.byPerson {
 		ofPersons += p.small.Len() + p.large.Len()
 	}
-	return [5]int{x.ready.Len(), ofPersons, x.large.Len(), x.undoing.Len(), x.begun.Len()}
+	return [5]int{x.ready.Len(), ofPersons, x.large.Len(), x.undoing.Len(), x.started.Len()}
 }
 
 // Person returns for whom an unfinished job works.
@@ -89,8 +89,8 @@ func (j *Job) isLarge(stage int) bool { return j.Spec.Stages[stage].Resources.Is
 
 func (j *Job) isSmall(stage int) bool { return !j.isLarge(stage) }
 
-// hasReady reports whether a shard may start in a stage of some kind.
-func (j *Job) hasReady(isOfKind func(stage int) bool) bool {
+// hasReadyStage reports whether a shard may start in a stage of some kind.
+func (j *Job) hasReadyStage(isOfKind func(stage int) bool) bool {
 	for i := range j.Stages {
 		if j.Grantable(i) > 0 && isOfKind(i) {
 			return true
@@ -129,30 +129,30 @@ func (q *Queue) ReadyRows(rows []ready.Row, priority, seq int, isLarge bool) []r
 
 // EachReady yields the jobs that have ready shards and room in their queue, by descending priority and then oldest first.
 func (s *State) EachReady(yield func(*Job) bool) {
-	s.eachIn(hasRoom, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
+	s.eachIndexed(hasRoom, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
 }
 
 // EachWaiting yields the jobs that have ready shards, also in full queues, in the order of EachReady.
 func (s *State) EachWaiting(yield func(*Job) bool) {
-	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
+	s.eachIndexed(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.ready }, yield)
 }
 
 // EachUndoing yields the jobs that have a ready shard of a cleanup with undoes, also in full queues. The order is that of EachReady.
 func (s *State) EachUndoing(yield func(*Job) bool) {
-	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
+	s.eachIndexed(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
 }
 
 // EachBegun yields the jobs that have started a task and are neither finished nor held, also in full queues. The order is that of
 // EachReady.
 func (s *State) EachBegun(yield func(*Job) bool) {
-	s.eachIn(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.begun }, yield)
+	s.eachIndexed(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.started }, yield)
 }
 
 func hasRoom(q *Queue) bool     { return q.Room() > 0 }
 func isNotPaused(q *Queue) bool { return !q.Paused }
 
-// eachIn yields one set of jobs of each queue that counts.
-func (s *State) eachIn(counts func(*Queue) bool, set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
+// eachIndexed yields one set of jobs of each queue that counts.
+func (s *State) eachIndexed(counts func(*Queue) bool, set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
 	var sets []*ready.Jobs
 	for _, q := range s.Queues {
 		if jobs := set(&q.jobs); jobs.Len() > 0 && counts(q) {

@@ -82,20 +82,20 @@ func (js *Jobs) NextExpiry() (at task.Millis, ok bool) {
 
 // Overdue returns the jobs that have exceeded their time limit at the given time, most overdue first.
 func (js *Jobs) Overdue(uptime task.Millis) (out []task.JobID) {
-	for _, e := range js.expiries.Due(int64(uptime), js.stillExpires) {
+	for _, e := range js.expiries.Due(int64(uptime), js.isExpiryTimerValid) {
 		out = append(out, js.BySeq(e.Place).ID)
 	}
 	return out
 }
 
-// watch adds a timer for the job's next time limit.
-func (js *Jobs) watch(j *Job) {
+// addExpiryTimer adds a timer for the job's next time limit.
+func (js *Jobs) addExpiryTimer(j *Job) {
 	if at, ok := j.expiry(); ok {
 		js.expiries.Add(ready.Entry{At: int64(at), Place: j.Seq})
 	}
 }
 
-func (js *Jobs) stillExpires(e ready.Entry) bool {
+func (js *Jobs) isExpiryTimerValid(e ready.Entry) bool {
 	j := js.BySeq(e.Place)
 	if j == nil {
 		return false
@@ -106,7 +106,7 @@ func (js *Jobs) stillExpires(e ready.Entry) bool {
 
 // Collectable returns up to n jobs that CollectJobs would remove, the oldest first. It may look at every job.
 func (js *Jobs) Collectable(uptime task.Millis, n int) (ids []task.JobID) {
-	surplus := js.surplus(uptime)
+	surplus := js.evictionCutoff(uptime)
 	js.Each(func(j *Job) bool {
 		if j.justSubmitted(uptime) {
 			return false
@@ -119,10 +119,10 @@ func (js *Jobs) Collectable(uptime task.Millis, n int) (ids []task.JobID) {
 	return ids
 }
 
-// surplus returns the sequence number up to which finished jobs must be deleted so that at most task.MaxFinishedJobs remain, or
+// evictionCutoff returns the sequence number up to which finished jobs must be deleted so that at most task.MaxFinishedJobs remain, or
 // -1. Very recent jobs are kept, because they are needed to detect duplicate submits.
-func (js *Jobs) surplus(uptime task.Millis) int {
-	n, last := js.excess(), -1
+func (js *Jobs) evictionCutoff(uptime task.Millis) int {
+	n, last := js.finishedOverLimit(), -1
 	if n <= 0 {
 		return -1
 	}

@@ -9,9 +9,9 @@ import (
 // This file ties child jobs to their launcher (task/launcher.go). The ledger does so and not the launcher's process, because that
 // machine may be switched off at any moment.
 
-// placesInQueue returns how much a lease of the job counts for the limits of its queue. A launcher that took the last place would wait
+// queueCost returns how much a lease of the job counts for the limits of its queue. A launcher that took the last place would wait
 // for its child for ever, and an exec is outside all limits.
-func (j *Job) placesInQueue() int {
+func (j *Job) queueCost() int {
 	if j.Spec.IsLauncher() || j.Spec.IsExec() {
 		return 0
 	}
@@ -82,15 +82,15 @@ func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	}
 }
 
-// noteStop remembers a launcher that is cancelled or ends, for tidyLaunchers.
-func (e jobEdit) noteStop() {
+// recordStoppedLauncher remembers a launcher that is cancelled or ends, for tidyLaunchers.
+func (e jobEdit) recordStoppedLauncher() {
 	if e.j.Spec.IsLauncher() {
 		e.s.Schedules.stopped = append(e.s.Schedules.stopped, e.j.ID)
 	}
 }
 
-// tidyLaunchers cleans up after the launchers that the command just applied has cancelled or ended.
-func (s *State) tidyLaunchers() {
+// cleanUpLaunchers cleans up after the launchers that the command just applied has cancelled or ended.
+func (s *State) cleanUpLaunchers() {
 	for i := 0; i < len(s.Schedules.stopped); i++ { // the list grows if a child is a launcher too
 		switch j := s.Jobs.Get(s.Schedules.stopped[i]); {
 		case j == nil:

@@ -141,11 +141,11 @@ func TestAFullHistoryKeepsTheNewestAttempts(t *testing.T) {
 		t.Fatalf("%d attempts are kept", len(h))
 	}
 	j := l.s.Jobs.write(0)
-	jobEdit{l.s, j}.addWeight(fullHistory) // simulate the memory use of 100,000 failed shards
+	jobEdit{l.s, j}.addWeight(historyTrimThreshold) // simulate the memory use of 100,000 failed shards
 	c := exit("j1", 0, 0, l.s.mustGrant(t, 0), 1)
 	c.Ended[0].Outcome.Tail = "tail"
 	l.s.ApplyEntry(9, &Entry{Commands: []Command{c}})
-	jobEdit{l.s, l.s.Jobs.write(0)}.addWeight(-fullHistory)
+	jobEdit{l.s, l.s.Jobs.write(0)}.addWeight(-historyTrimThreshold)
 	if h := l.shard("j1", 0, 0).History(); len(h) != 1 || h[0].Outcome.Tail != "" || h[0].Number != task.MaxHistory+6 {
 		t.Fatalf("%+v", h)
 	}
@@ -296,7 +296,7 @@ func TestAForgedSpecTakesLittleMemory(t *testing.T) {
 }
 
 func TestAForgedLengthTakesLittleMemory(t *testing.T) {
-	report := []byte{task.FirstLevel, 4, 0, 0, 0, 0, 1, byte(numbers[reflect.TypeFor[*Report]()])}
+	report := []byte{task.FirstLevel, 4, 0, 0, 0, 0, 1, byte(commandNumbers[reflect.TypeFor[*Report]()])}
 	list := &wire.Codec{Data: slices.Clone(report)}
 	list.Record(func() {
 		list.Fields(new("a"), new(uint64(1<<20))) // a list of reports that is truncated in its first element
@@ -306,7 +306,7 @@ func TestAForgedLengthTakesLittleMemory(t *testing.T) {
 	endless.Record(func() { endless.Fields(new("a"), new(uint64(1<<40))) })
 	s := New()
 	s.ApplyEntry(1, &Entry{Commands: []Command{submit("j1", stage("main", 1))}})
-	table := &snapshotCodec{places: map[*Spec]int{}}
+	table := &snapshotCodec{specIndex: map[*Spec]int{}}
 	table.Data = wire.Append([]byte(snapshotMagic), new(uint64(task.FirstLevel)))
 	table.head(s)
 	table.allSpecs(s)

@@ -494,7 +494,7 @@ func (m *model) retry(c *RetryJob) bool {
 				st.opened = false
 			}
 		}
-		if spec := &j.spec.Stages[i]; whole[i] && dynamic(spec) {
+		if spec := &j.spec.Stages[i]; whole[i] && hasDynamicShards(spec) {
 			for k, sh := range st.shards {
 				if sh.state == "done" {
 					m.forgetOwn(task.ShardRef{Job: id, Stage: i, Shard: k})

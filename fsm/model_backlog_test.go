@@ -13,42 +13,42 @@ type mBacklog struct {
 	job     task.JobID
 	lines   []string
 	former  []int // the numbers of the jobs that have lost them
-	excuses map[string]excuse
+	excuses map[string]exemption
 }
 
 // lostExcused counts the excused shards that have ended without success.
 func (st *mStage) lostExcused() (n int) {
 	for k, sh := range st.shards {
-		if st.excuses != nil && st.excuses[k] != noExcuse && sh.isDone() && sh.state != "done" {
+		if st.excuses != nil && st.excuses[k] != notExempt && sh.isDone() && sh.state != "done" {
 			n++
 		}
 	}
 	return n
 }
 
-func (st *mStage) passedExcuse(shard int) excuse {
-	if st.excuses != nil && st.excuses[shard] == excusedOnward {
-		return excusedOnward
+func (st *mStage) passedExcuse(shard int) exemption {
+	if st.excuses != nil && st.excuses[shard] == exemptDownstream {
+		return exemptDownstream
 	}
-	return noExcuse
+	return notExempt
 }
 
 // earnedExcuse returns the excuse that an ended job gives an open line of a stage.
-func (m *model) earnedExcuse(id task.JobID, stage int, item string) excuse {
+func (m *model) earnedExcuse(id task.JobID, stage int, item string) exemption {
 	j := m.jobs[id]
 	st := &j.stages[stage]
 	if len(st.shards) == 0 || !slices.Contains(st.items, item) {
-		return noExcuse
+		return notExempt
 	}
 	class, _ := j.class(stage)
-	earned := excusedOnward
+	earned := exemptDownstream
 	for k, sh := range st.shards {
 		switch {
 		case st.items[k] != item:
 		case sh.state != "done" && class == "good":
-			earned = excusedHere
+			earned = exemptHere
 		case sh.state != "done", m.leavesLineThatCounts(id, stage, k):
-			return noExcuse
+			return notExempt
 		}
 	}
 	return earned
@@ -57,7 +57,7 @@ func (m *model) earnedExcuse(id task.JobID, stage int, item string) excuse {
 func (m *model) leavesLineThatCounts(id task.JobID, stage, shard int) bool {
 	stages := m.jobs[id].spec.Stages
 	for later, spec := range stages {
-		counts := func(line string) bool { return m.earnedExcuse(id, later, line) == noExcuse }
+		counts := func(line string) bool { return m.earnedExcuse(id, later, line) == notExempt }
 		if strings.HasPrefix(spec.ShardsFrom, stages[stage].Name+".") && slices.ContainsFunc(m.openLines(id, later, shard), counts) {
 			return true
 		}
@@ -130,7 +130,7 @@ func (m *model) settleBacklogs(id task.JobID) {
 			case b != nil:
 				b.lines = open
 			case len(open) > 0 && proof.job == id:
-				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open, excuses: map[string]excuse{}}
+				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open, excuses: map[string]exemption{}}
 			default:
 				continue
 			}

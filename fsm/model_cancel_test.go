@@ -85,7 +85,7 @@ func (j *mJob) keepsFilesOf(i int, sh *mShard) bool {
 // lostByCancel counts the shards that a person has cancelled, unless their item has an excuse.
 func (st *mStage) lostByCancel() (n int) {
 	for k, sh := range st.shards {
-		isExcused := k < len(st.excuses) && st.excuses[k] != noExcuse
+		isExcused := k < len(st.excuses) && st.excuses[k] != notExempt
 		if sh.state == "dead" && sh.cancel != nil && !isExcused {
 			n++
 		}

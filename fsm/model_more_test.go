@@ -72,7 +72,7 @@ func (j *mJob) failFast(i int) {
 func (m *model) open(id task.JobID, i int) {
 	j := m.jobs[id]
 	st, spec := &j.stages[i], &j.spec.Stages[i]
-	if dynamic(spec) && len(st.shards) == 0 {
+	if hasDynamicShards(spec) && len(st.shards) == 0 {
 		if spec.Broadcast {
 			st.pins = m.members(spec)
 			if j.orderly && j.schedule != "" && !j.closes(i) {

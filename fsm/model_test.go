@@ -108,7 +108,7 @@ type mStage struct {
 	stopping  bool
 	away      int // number of shards left out because their machines were offline
 	items     []string
-	excuses   []excuse // one for each item
+	excuses   []exemption // one for each item
 	pins      []task.NodeID
 	shares    map[task.NodeID]Share
 }

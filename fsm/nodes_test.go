@@ -249,7 +249,7 @@ func TestWaitOfAnUnstableNodeGrowsAndIsForgotten(t *testing.T) {
 			t.Fatalf("waits %s, want %d minutes", have.Duration(), minutes)
 		}
 	}
-	l.s.Uptime += marksForgottenAfter
+	l.s.Uptime += crashBackoffResetAfter
 	if have := wait(); have != firstCrashWait {
 		t.Fatalf("waits %s after a calm week", have.Duration())
 	}

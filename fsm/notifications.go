@@ -88,9 +88,9 @@ func (e jobEdit) notifyEnd() {
 	m := &Message{Channel: j.Spec.Notify, Kind: task.NotifyEnded, Group: string(j.ID), Started: e.s.Uptime,
 		Ended: task.JobEnd{Job: j.ID, Name: j.Spec.Name, State: j.State, Seconds: max(j.Ended-cmp.Or(j.Started, j.Ended), 0) / 1000}}
 	j.MessageDropped = false
-	if reason := e.refusalOf(m); reason != "" {
+	if reason := e.dropReason(m); reason != "" {
 		e.emit(task.EventNotifyEnd, task.Event{Reason: clipID(m.Channel) + ": not sent: " + reason})
-		e.s.noteDrop(m)
+		e.s.recordDrop(m)
 		return
 	}
 	a.Sent++
@@ -124,7 +124,7 @@ func (c *StartNotification) apply(s *State) Result {
 			continue
 		}
 		al := *old
-		al.forget(ch.Name)
+		al.clearNotified(ch.Name)
 		if al.Open() {
 			al.Told = append(al.Told, Told{ch.Name, s.Uptime})
 		}
@@ -141,8 +141,8 @@ func (c *StartNotification) apply(s *State) Result {
 	return Result{}
 }
 
-// forget removes a channel from the list of channels that were told about the alert.
-func (al *Alert) forget(channel string) {
+// clearNotified removes a channel from the list of channels that were told about the alert.
+func (al *Alert) clearNotified(channel string) {
 	al.Told = without(al.Told, func(t Told) bool { return t.Channel == channel })
 }
 
@@ -155,13 +155,13 @@ type FinishNotification struct {
 
 func (c *FinishNotification) apply(s *State) Result {
 	a := &s.Alerts
-	i, found := a.channel(c.Channel)
+	i, found := a.channelIndex(c.Channel)
 	m := slices.IndexFunc(a.Sending, func(m *Message) bool { return m.Number == c.Number && m.Channel == c.Channel })
 	if !found || c.Number != 0 && m < 0 {
 		return refuse(task.ErrNotFound, "", "the notification is not in the send queue")
 	}
 	problem := clipText(c.Problem)
-	a.Channels = replaced(a.Channels, i, func(ch *task.Channel) {
+	a.Channels = withUpdated(a.Channels, i, func(ch *task.Channel) {
 		ch.Last, ch.Problem = task.Moment(s.Wall), problem
 	})
 	id := "test"
@@ -172,7 +172,7 @@ func (c *FinishNotification) apply(s *State) Result {
 		id = s.Notification(a.Sending[m]).ID
 		hasExpired := problem != "" && s.Uptime-a.Sending[m].Started >= maxMessageLife
 		if hasExpired {
-			s.noteDrop(a.Sending[m])
+			s.recordDrop(a.Sending[m])
 		}
 		if problem == "" || hasExpired {
 			a.Sending = withoutIndex(a.Sending, m)
@@ -188,10 +188,10 @@ var separateChannels = task.Feature{Level: 12}
 // Limits on the queued messages about the ends of jobs. A message that finds no room is dropped. Messages about alerts need no limit,
 // because each group of alerts has only one at a time.
 const (
-	sharedRoom    = 200  // for all channels together, below the level of separateChannels
-	workingRoom   = 5000 // for a channel without a problem; one request may end thousands of jobs
-	failingRoom   = 200  // for a channel with a problem, so that it is not flooded when it works again
-	reservedNames = 200  // a full channel still takes one message for each job name, until it has this many names
+	sharedMessageLimit  = 200  // for all channels together, below the level of separateChannels
+	healthyChannelLimit = 5000 // for a channel without a problem; one request may end thousands of jobs
+	failingChannelLimit = 200  // for a channel with a problem, so that it is not flooded when it works again
+	reservedNames       = 200  // a full channel still takes one message for each job name, until it has this many names
 )
 
 // Drop records that a channel has lost a message.
@@ -200,13 +200,13 @@ type Drop struct {
 	At      task.Millis // of the latest loss, in cluster uptime (State.Uptime)
 }
 
-// refusalOf returns why the message about the job's end cannot be queued, or "".
-func (e jobEdit) refusalOf(m *Message) string {
+// dropReason returns why the message about the job's end cannot be queued, or "".
+func (e jobEdit) dropReason(m *Message) string {
 	a := &e.s.Alerts
 	isRemoved := a.CanNotify(&e.j.Spec.Spec) != nil
 	switch {
 	case !e.s.Nodes.allHave(separateChannels):
-		if isRemoved || len(a.Sending) >= sharedRoom {
+		if isRemoved || len(a.Sending) >= sharedMessageLimit {
 			return "the channel was removed, or too many messages are queued"
 		}
 	case isRemoved:
@@ -220,9 +220,9 @@ func (e jobEdit) refusalOf(m *Message) string {
 // hasRoomFor reports whether a channel takes another message about the end of a job. Only failures can take the room of a failure, and a
 // frequent job cannot take that of a rare one. No queued message makes room, because the leader may be sending it.
 func (a *Alerts) hasRoomFor(m *Message) bool {
-	room := workingRoom
+	room := healthyChannelLimit
 	if a.Channel(m.Channel).Problem != "" {
-		room = failingRoom
+		room = failingChannelLimit
 	}
 	if len(a.Sending) < room {
 		return true
@@ -240,8 +240,8 @@ func (a *Alerts) hasRoomFor(m *Message) bool {
 	return rivals < room || isReserved
 }
 
-// noteDrop records that a message will never arrive, so that it suppresses no alert.
-func (s *State) noteDrop(m *Message) {
+// recordDrop records that a message will never arrive, so that it suppresses no alert.
+func (s *State) recordDrop(m *Message) {
 	if !s.Nodes.allHave(separateChannels) {
 		return
 	}
@@ -256,15 +256,15 @@ func (s *State) noteDrop(m *Message) {
 			s.edit(j.Seq).j.MessageDropped = true
 		}
 	case task.NotifyOpened, task.NotifyChanged:
-		a.tellAgain(m)
+		a.markUnnotified(m)
 	}
 }
 
-// tellAgain makes the open alerts of a lost message new to its channel. Some rules have no reminder that would do so.
-func (a *Alerts) tellAgain(m *Message) {
+// markUnnotified makes the open alerts of a lost message new to its channel. Some rules have no reminder that would do so.
+func (a *Alerts) markUnnotified(m *Message) {
 	for i, al := range a.List {
 		if al.Open() && slices.Contains(m.Alerts, al.ID) {
-			a.List = replaced(a.List, i, func(al *Alert) { al.forget(m.Channel) })
+			a.List = withUpdated(a.List, i, func(al *Alert) { al.clearNotified(m.Channel) })
 		}
 	}
 }
@@ -278,7 +278,7 @@ func (s *State) dropMessagesOf(channel string) {
 	a := &s.Alerts
 	for _, m := range a.Sending {
 		if m.Channel == channel {
-			s.noteDrop(m)
+			s.recordDrop(m)
 		}
 	}
 	a.Sending = without(a.Sending, func(m *Message) bool { return m.Channel == channel })

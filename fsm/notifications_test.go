@@ -23,7 +23,7 @@ func (w laterWork) notifying(channel, name string, code int) bool {
 // droppedMessages adds the channel "dead", which is full and has dropped a message.
 func (w laterWork) droppedMessages() {
 	w.must(&SetChannel{Name: "dead", URL: new("https://dead")}, &FinishNotification{Channel: "dead", Problem: "no route"})
-	for range failingRoom + 1 {
+	for range failingChannelLimit + 1 {
 		w.notifying("dead", "sensor", 0)
 	}
 }
@@ -46,8 +46,8 @@ func TestFrequentMessagesLeaveRoomForOthers(t *testing.T) {
 		code, jobs, queued int
 	}{
 		{"dead", "sensor", 0, 1, 0},
-		{"phone", "sensor", 0, sharedRoom + 1, sharedRoom + 1},
-		{"dead", "sensor", 1, failingRoom + 1, failingRoom},
+		{"phone", "sensor", 0, sharedMessageLimit + 1, sharedMessageLimit + 1},
+		{"dead", "sensor", 1, failingChannelLimit + 1, failingChannelLimit},
 		{"dead", "backup", 0, 2, 1},
 		{"dead", "backup", 1, 2, 1},
 	} {
@@ -71,7 +71,7 @@ func TestTheReserveForJobNamesIsBounded(t *testing.T) {
 	for i := range reservedNames + 5 {
 		w.notifying("dead", fmt.Sprint("film", i), 0)
 	}
-	if n := len(w.s.Alerts.Sending); n >= failingRoom+reservedNames {
+	if n := len(w.s.Alerts.Sending); n >= failingChannelLimit+reservedNames {
 		t.Errorf("%d messages are queued", n)
 	}
 }

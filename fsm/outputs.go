@@ -68,7 +68,7 @@ func (c *PutOutput) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	if _, done := e.sh.wrote(c.RequestID); done || c.RequestID == "" && slices.Contains(e.sh.Outputs(), c.Output) {
+	if _, done := e.sh.findWrite(c.RequestID); done || c.RequestID == "" && slices.Contains(e.sh.Outputs(), c.Output) {
 		return Result{Existed: true}
 	}
 	outputs := putKVs(e.sh.Outputs(), []task.KV{c.Output})
@@ -76,7 +76,7 @@ func (c *PutOutput) apply(s *State) Result {
 		return Result{Err: problem}
 	}
 	e.updateExtra(func(x *Extra) { x.Outputs = outputs })
-	e.remember(c.RequestID, 0)
+	e.recordWrite(c.RequestID, 0)
 	e.emit(task.EventOutput, task.Event{Reason: c.Output.Name, Bytes: len(c.Output.Value)})
 	return Result{}
 }
@@ -89,7 +89,7 @@ func checkOutput(kv task.KV) *task.Problem {
 }
 
 func checkOutputs(kvs []task.KV) *task.Problem {
-	if !fits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
+	if !kvsWithinLimits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
 		return task.NewProblem(task.ErrTooLarge, "a task may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
 	}
 	return nil
@@ -134,7 +134,7 @@ func (c *PutState) apply(s *State) Result {
 	if problem != nil {
 		return Result{Err: problem}
 	}
-	if version, done := e.sh.wrote(c.RequestID); done {
+	if version, done := e.sh.findWrite(c.RequestID); done {
 		return Result{Version: version, Existed: true}
 	}
 	j := e.j
@@ -162,13 +162,13 @@ func (c *PutState) apply(s *State) Result {
 	j.kvVersion = entry.Version
 	j.kvWeight += heavier
 	e.addWeight(heavier)
-	e.remember(c.RequestID, entry.Version)
+	e.recordWrite(c.RequestID, entry.Version)
 	e.emit(task.EventState, task.Event{Reason: c.Key, Seq: entry.Version, Bytes: len(c.Value)})
 	return Result{Version: entry.Version}
 }
 
-// wrote reports whether a task's write request is a duplicate. If so, it returns the version number that the original write got.
-func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
+// findWrite reports whether a task's write request is a duplicate. If so, it returns the version number that the original write got.
+func (sh *Shard) findWrite(r task.RequestID) (version uint64, ok bool) {
 	for _, w := range sh.extra().Writes {
 		if r != "" && w.Request == r {
 			return w.Version, true
@@ -177,7 +177,7 @@ func (sh *Shard) wrote(r task.RequestID) (version uint64, ok bool) {
 	return 0, false
 }
 
-func (e shardEdit) remember(r task.RequestID, version uint64) {
+func (e shardEdit) recordWrite(r task.RequestID, version uint64) {
 	if r != "" {
 		e.updateExtra(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })
 	}

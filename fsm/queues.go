@@ -106,14 +106,14 @@ func (q *Queue) Room() int {
 func (s *State) RunningOn(q *Queue, id task.NodeID, without ...task.Fence) (n int) {
 	for _, l := range s.Leases.Of(id) {
 		if j := s.Jobs.BySeq(l.Seq); j.queue == q && !slices.Contains(without, l.Fence) {
-			n += j.placesInQueue()
+			n += j.queueCost()
 		}
 	}
 	return n
 }
 
-// roomOn reports whether a queue's limit per machine lets one more shard start on a node.
-func (s *State) roomOn(q *Queue, id task.NodeID) bool {
+// hasCapacityOn reports whether a queue's limit per machine lets one more shard start on a node.
+func (s *State) hasCapacityOn(q *Queue, id task.NodeID) bool {
 	return q.PerMachine == 0 || s.RunningOn(q, id) < q.PerMachine
 }
 
@@ -181,7 +181,7 @@ func (c *SetQueue) apply(s *State) Result {
 		return c.remove(s, i, found)
 	case c.Max != nil && (*c.Max < 0 || *c.Max > task.MaxShards):
 		return refuse(task.ErrInvalid, "", "the limit of a queue must be from 0 (unlimited) to %d", task.MaxShards)
-	case c.PerMachine != nil && outsideOf(*c.PerMachine, task.MaxSlots):
+	case c.PerMachine != nil && outOfRange(*c.PerMachine, task.MaxSlots):
 		return refuse(task.ErrInvalid, "", "the limit of a queue per machine must be from 0 (unlimited) to %d", task.MaxSlots)
 	case c.Balance != nil && !c.Balance.Known():
 		return refuse(task.ErrInvalid, "", "unknown balance strategy %q", clipID(*c.Balance))

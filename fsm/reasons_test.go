@@ -24,7 +24,7 @@ func TestStoredSentencesNeverChange(t *testing.T) {
 		{stageSomeAway(1, 3, []string{"a", "b"}), "1 of 3 succeeded; a, b were away"},
 		{tooManyKeys(9), "the cluster remembers 9 shard keys, at most " + itoa(maxKeys) + " are allowed"},
 		{tooHeavy(), "the records of this cluster's jobs have reached " + itoa(maxWeight>>20) + " MiB"},
-		{crowded.room(&Spec{}).Detail, "the jobs of this cluster have " + itoa(maxTotalShards+1) + " shards together, at most " + itoa(maxTotalShards) + " are allowed"},
+		{crowded.checkSpaceForJob(&Spec{}).Detail, "the jobs of this cluster have " + itoa(maxTotalShards+1) + " shards together, at most " + itoa(maxTotalShards) + " are allowed"},
 		{crashLoopMessage, "a machine went down while running this shard 3 times in a row, so the shard may be the cause"},
 	} {
 		if c.got != c.want {

@@ -123,7 +123,7 @@ func TestShardWaitsAfterAllMachinesLackDiskSpace(t *testing.T) {
 		if sh := l.shard("j1", 0, 0); (sh.Due > 0) != (i == 2 || i == 4) || sh.Fails+sh.Losses > 0 {
 			t.Fatalf("try %d: %+v", i, sh)
 		}
-		l.lead(noRoomWait)
+		l.lead(diskFullDelay)
 	}
 }
 

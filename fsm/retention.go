@@ -24,11 +24,11 @@ func (c *CollectJobs) Needs() task.Feature {
 
 // apply deletes the named jobs, after checking again that each may be deleted.
 func (c *CollectJobs) apply(s *State) Result {
-	surplus := s.Jobs.surplus(s.Uptime)
+	surplus := s.Jobs.evictionCutoff(s.Uptime)
 	for _, id := range c.Jobs {
 		if c.Chosen {
 			surplus = -1
-			if s.Jobs.excess() > 0 {
+			if s.Jobs.finishedOverLimit() > 0 {
 				surplus = math.MaxInt
 			}
 		}
@@ -47,15 +47,15 @@ func (c *CollectJobs) apply(s *State) Result {
 	return Result{}
 }
 
-// excess returns by how many the finished jobs exceed their limit.
-func (js *Jobs) excess() int { return len(js.at) - js.live - task.MaxFinishedJobs }
+// finishedOverLimit returns by how many the finished jobs exceed their limit.
+func (js *Jobs) finishedOverLimit() int { return len(js.at) - js.live - task.MaxFinishedJobs }
 
 // Collection returns the command that removes up to n jobs at the given uptime. If there are too many finished jobs, the names that have the
 // most give way first, so that a frequent schedule does not erase the history of others. It may look at every job.
 func (s *State) Collection(uptime task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
 	// A job that is kept also keeps the table from its place on, so near the table's limit the oldest must go.
-	if js.excess() <= 0 || s.Nodes.Unsupported(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
+	if js.finishedOverLimit() <= 0 || s.Nodes.Unsupported(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
 		return &CollectJobs{Jobs: js.Collectable(uptime, n)}
 	}
 	left, share, extra := js.fairShare()
@@ -119,7 +119,7 @@ func (s *State) WhyKeep(j *Job, uptime task.Millis) task.KeepReason {
 	switch {
 	case !j.State.Final() || launcher != nil && !launcher.State.Final():
 		return task.KeepUnfinished
-	case j.hasWaitingResult():
+	case j.hasUncollectedResult():
 		return task.KeepUnfetched
 	case j.holdsKey(uptime) || j.holdsShardKeys(uptime):
 		return task.KeepKey
@@ -131,9 +131,9 @@ func (s *State) WhyKeep(j *Job, uptime task.Millis) task.KeepReason {
 	return ""
 }
 
-// hasWaitingResult reports whether the job has a result that was neither fetched nor delivered. In a failed job, that includes the files
+// hasUncollectedResult reports whether the job has a result that was neither fetched nor delivered. In a failed job, that includes the files
 // that a retry would use.
-func (j *Job) hasWaitingResult() (waits bool) {
+func (j *Job) hasUncollectedResult() (waits bool) {
 	for i := range j.Stages {
 		if !j.Spec.Stages[i].KeepsFiles() {
 			continue
@@ -201,7 +201,7 @@ type RemovedFile struct {
 // maxRemovedFiles limits Removals.Files. A machine that sleeps through more keeps the older files until it cleans its cache.
 const maxRemovedFiles = 100_000
 
-func (r *Removals) used() bool { return r.Count > 0 || len(r.Submits) > 0 }
+func (r *Removals) isUsed() bool { return r.Count > 0 || len(r.Submits) > 0 }
 
 func (r *Removals) size() int64 { return int64(len(r.Files)) * 96 }
 

@@ -67,7 +67,7 @@ type Schedules struct {
 	changes uint64
 
 	followers map[string][]string // sorted names of the schedules that run after each job name
-	successes []success           // the successes of the current command whose followers have not started yet
+	triggers  []followerTrigger   // the successes of the current command whose followers have not started yet
 }
 
 // index rebuilds what is not stored. The caller must then add the unfinished runs.
@@ -76,7 +76,7 @@ func (ss *Schedules) index() {
 	ss.retries = runLists{}
 	ss.followers = map[string][]string{}
 	for _, sc := range ss.list {
-		ss.follow(sc.Spec)
+		ss.addFollower(sc.Spec)
 	}
 }
 
@@ -132,8 +132,8 @@ func (ss *Schedules) listOf(j *Job) runLists {
 	return ss.runs
 }
 
-// finish removes a job from the unfinished runs of its schedule.
-func (ss *Schedules) finish(j *Job) {
+// removeFinishedRun removes a job from the unfinished runs of its schedule.
+func (ss *Schedules) removeFinishedRun(j *Job) {
 	ss.listOf(j).remove(j)
 	ss.ended = append(ss.ended, j.Schedule)
 }
@@ -166,7 +166,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		sc := &Schedule{Name: spec.Name, Spec: spec, By: by, Created: s.Wall, LastDue: s.Wall, Paused: spec.Schedule.Paused}
 		s.Schedules.list = slices.Insert(s.Schedules.list, i, sc)
 		s.Schedules.changes++
-		s.Schedules.follow(spec)
+		s.Schedules.addFollower(spec)
 		s.emit(task.Event{Kind: task.EventScheduleSet, JobName: spec.Name, To: "created", By: by})
 		return Result{Schedule: spec.Name}
 	}
@@ -182,8 +182,8 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		sc.LastDue, sc.LastNominal = max(sc.LastDue, s.Wall), ""
 	}
 	sc.Spec, sc.By = spec, by
-	s.Schedules.unfollow(old)
-	s.Schedules.follow(spec)
+	s.Schedules.removeFollower(old)
+	s.Schedules.addFollower(spec)
 	s.Queues.Get(old.Queue).users--
 	s.specs.drop(old)
 	s.emit(task.Event{Kind: task.EventScheduleSet, JobName: spec.Name, To: "changed", By: by})
@@ -286,7 +286,7 @@ func (c *SetSchedule) apply(s *State) Result {
 	case ScheduleRemove:
 		emit(task.EventScheduleRemove)
 		s.Queues.Get(sc.Spec.Queue).users--
-		s.Schedules.unfollow(sc.Spec)
+		s.Schedules.removeFollower(sc.Spec)
 		s.specs.drop(sc.Spec)
 		s.Schedules.list = slices.Delete(s.Schedules.list, i, i+1)
 	}

@@ -256,7 +256,7 @@ func TestAYearOfAScheduleEveryMinute(t *testing.T) {
 	if sc := s.Schedules.Get("s"); sc.Fired != uint64(minutes) || sc.Skipped != 0 || sc.Missed != 0 || len(sc.Recent) != recentRuns {
 		t.Fatalf("%+v", sc)
 	}
-	if largest > task.MaxFinishedJobs+500 || s.Jobs.table.Span() > 60*cow.PageSize || s.weight() > 1<<20 || s.Jobs.expiries.Len()+s.waits.Len()+len(s.acts) > 0 {
+	if largest > task.MaxFinishedJobs+500 || s.Jobs.table.Span() > 60*cow.PageSize || s.weight() > 1<<20 || s.Jobs.expiries.Len()+s.retryTimers.Len()+len(s.acts) > 0 {
 		t.Fatalf("%d jobs, room for %d, %d bytes", largest, s.Jobs.table.Span(), s.weight())
 	}
 	if err := s.Check(); err != nil {

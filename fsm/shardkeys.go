@@ -13,10 +13,10 @@ import (
 
 // Keys holds the deduplication keys of shards that have succeeded. A key is kept even after its job is deleted.
 type Keys struct {
-	table  cow.Array[keyRecord] // the keys in the order in which their shards succeeded
-	at     map[string]int
-	ends   ready.Timers // timers for the expiry of the keys
-	weight int64
+	table    cow.Array[keyRecord] // the keys in the order in which their shards succeeded
+	at       map[string]int
+	expiries ready.Timers // timers for the expiry of the keys
+	weight   int64
 }
 
 // keyRecord records that a shard key has succeeded, in which job, and when the record expires.
@@ -29,14 +29,14 @@ type keyRecord struct {
 }
 
 const (
-	// defaultWindow is how long a shard's deduplication key is kept if the job does not set key_window.
-	defaultWindow = 7 * task.Day
+	// defaultKeyWindow is how long a shard's deduplication key is kept if the job does not set key_window.
+	defaultKeyWindow = 7 * task.Day
 	// maxKeys limits the stored deduplication keys. A job that could exceed the limit is refused.
 	maxKeys = 4_000_000
-	// keyPurge limits how many expired keys one log entry deletes, so that applying an entry stays fast.
-	keyPurge = 10_000
-	// maxKeyPlaces is the length at which the table of deduplication keys is compacted.
-	maxKeyPlaces = 1 << 28
+	// maxPurgedPerEntry limits how many expired keys one log entry deletes, so that applying an entry stays fast.
+	maxPurgedPerEntry = 10_000
+	// maxKeyTableLength is the length at which the table of deduplication keys is compacted.
+	maxKeyTableLength = 1 << 28
 )
 
 // weight returns the bytes that a keyRecord uses, including its index entries.
@@ -51,8 +51,8 @@ func (p *keyRecord) weight() int64 {
 // Len returns the number of stored deduplication keys.
 func (ks *Keys) Len() int { return len(ks.at) }
 
-// tooMany returns the error text for exceeding the limit on deduplication keys.
-func (ks *Keys) tooMany() string { return tooManyKeys(ks.Len()) }
+// limitMessage returns the error text for exceeding the limit on deduplication keys.
+func (ks *Keys) limitMessage() string { return tooManyKeys(ks.Len()) }
 
 // find returns the job in which a shard with this key succeeded, or "" if the key is unknown or has expired.
 func (ks *Keys) find(key string, uptime task.Millis) task.JobID {
@@ -64,16 +64,16 @@ func (ks *Keys) find(key string, uptime task.Millis) task.JobID {
 
 // add records that a shard with this key has succeeded. The record expires after window, or after a default time if window is 0.
 func (ks *Keys) add(key string, job task.JobID, uptime, window task.Millis) {
-	ks.forget(key)
-	if ks.table.Len() >= maxKeyPlaces || ks.ends.Len() > 2*len(ks.at)+1000 {
-		ks.renumber()
+	ks.remove(key)
+	if ks.table.Len() >= maxKeyTableLength || ks.expiries.Len() > 2*len(ks.at)+1000 {
+		ks.compact()
 	}
-	p := keyRecord{Key: key, Job: job, Until: uptime + cmp.Or(max(window, 0), defaultWindow)}
+	p := keyRecord{Key: key, Job: job, Until: uptime + cmp.Or(max(window, 0), defaultKeyWindow)}
 	ks.indexOne(ks.table.Len(), &p)
 	ks.table.Push(p)
 }
 
-func (ks *Keys) forget(key string) {
+func (ks *Keys) remove(key string) {
 	if i, known := ks.at[key]; known {
 		ks.weight -= ks.table.At(i).weight()
 		delete(ks.at, key)
@@ -81,29 +81,29 @@ func (ks *Keys) forget(key string) {
 	}
 }
 
-// forgetOwn deletes a deduplication key if the given job recorded it, so that a retry of that job runs the shard again.
-func (ks *Keys) forgetOwn(key string, job task.JobID) {
+// removeIfOwnedBy deletes a deduplication key if the given job recorded it, so that a retry of that job runs the shard again.
+func (ks *Keys) removeIfOwnedBy(key string, job task.JobID) {
 	if i, known := ks.at[key]; known && ks.table.At(i).Job == job {
-		ks.forget(key)
+		ks.remove(key)
 	}
 }
 
 // purge deletes expired shard deduplication keys.
 func (ks *Keys) purge(uptime task.Millis) {
-	for n := 0; n < keyPurge; {
-		e, due := ks.ends.Take(int64(uptime))
+	for n := 0; n < maxPurgedPerEntry; {
+		e, due := ks.expiries.Take(int64(uptime))
 		if !due {
 			return
 		}
 		if p := *ks.table.At(e.Place); p.Key != "" && int64(p.Until) == e.At { // ignore the timers of keys that are already deleted
-			ks.forget(p.Key)
+			ks.remove(p.Key)
 			n++
 		}
 	}
 }
 
-// renumber compacts the table of keys and keeps their order.
-func (ks *Keys) renumber() {
+// compact compacts the table of keys and keeps their order.
+func (ks *Keys) compact() {
 	old := ks.table
 	ks.table = cow.New[keyRecord](0)
 	for _, p := range old.Each {
@@ -115,7 +115,7 @@ func (ks *Keys) renumber() {
 // index rebuilds the lookup indexes from the stored shard keys.
 func (ks *Keys) index() {
 	ks.at = map[string]int{}
-	ks.ends = ready.Timers{}
+	ks.expiries = ready.Timers{}
 	ks.weight = 0
 	for i, p := range ks.table.Each {
 		ks.indexOne(i, &p)
@@ -125,7 +125,7 @@ func (ks *Keys) index() {
 func (ks *Keys) indexOne(place int, p *keyRecord) {
 	ks.at[p.Key] = place
 	ks.weight += p.weight()
-	ks.ends.Add(ready.Entry{At: int64(p.Until), Place: place})
+	ks.expiries.Add(ready.Entry{At: int64(p.Until), Place: place})
 }
 
 // skipIfDone skips a pending shard if a shard with the same deduplication key has succeeded. It returns that shard's job, or "".
@@ -200,7 +200,7 @@ type backlog struct {
 	// The jobs that have lost the lines to a later one have a Job.Seq from FormerStart up to FormerEnd, which is not included.
 	FormerStart, FormerEnd int
 
-	Excuses []excuse `wire:"later"` // one for each line; level 12
+	Excuses []exemption `wire:"later"` // one for each line; level 12
 }
 
 func (b backlog) weight() int64 {
@@ -246,14 +246,14 @@ func (ks *Keys) level() (level int) {
 			level = keepingBacklogs.Level
 		}
 		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Excuses) > 0 }) {
-			return excusingItems.Level
+			return exemptingItems.Level
 		}
 	}
 	return level
 }
 
 // takeBacklog adds the lines that a skipped shard of the earlier stage gives this stage to its list.
-func (e stageEdit) takeBacklog(key string, list *excusedList, finder *excuseFinder) {
+func (e stageEdit) takeBacklog(key string, list *exemptionList, finder *exemptionFinder) {
 	b, _ := e.s.Keys.backlog(key, e.spec.Name, e.s.Uptime)
 	if b.Lines == "" {
 		return
@@ -269,16 +269,16 @@ func (e stageEdit) takeBacklog(key string, list *excusedList, finder *excuseFind
 		list.add(excuses[item], item)
 	}
 	if finder != nil { // a backlog of level 11 is about to forget the job that may have tolerated its lines
-		b.Excuses = task.Map(items, func(item string) excuse { return excuses[item] })
+		b.Excuses = task.Map(items, func(item string) exemption { return excuses[item] })
 	}
 	if holder != nil && b.Job != e.j.ID {
-		b.addFormer(holder.Seq)
+		b.addFormerOwner(holder.Seq)
 	}
 	b.Job = e.j.ID
 	e.s.Keys.setBacklog(key, b)
 }
 
-func (b *backlog) addFormer(seq int) {
+func (b *backlog) addFormerOwner(seq int) {
 	if b.FormerEnd == 0 || seq < b.FormerStart {
 		b.FormerStart = seq
 	}
@@ -301,7 +301,7 @@ func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Pro
 		if !repeatsItems {
 			continue
 		}
-		for _, other := range s.backlogsTakenBy(j, later) {
+		for _, other := range s.backlogSuccessors(j, later) {
 			if !sparesRunningJobs {
 				return problemf(task.ErrConflict, "Run the job again instead. It does only what is unfinished.",
 					"job %s has taken over the unfinished items of stage %s from job %s, so a retry would run them twice", other, spec.Name, j.ID)
@@ -315,10 +315,10 @@ func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Pro
 	return nil
 }
 
-// backlogsTakenBy returns the job that has taken over each backlog of a job's shards.from stage, as far as one has.
-func (s *State) backlogsTakenBy(j *Job, later int) (takers []task.JobID) {
+// backlogSuccessors returns the job that has taken over each backlog of a job's shards.from stage, as far as one has.
+func (s *State) backlogSuccessors(j *Job, later int) (takers []task.JobID) {
 	spec := &j.Spec.Stages[later]
-	from, _ := source(&j.Spec.Spec, spec)
+	from, _ := shardSource(&j.Spec.Spec, spec)
 	for k := range j.Stages[from].Len() {
 		b, _ := s.Keys.backlog(j.ShardKey(from, k), spec.Name, s.Uptime)
 		isFormer := b.FormerStart <= j.Seq && j.Seq < b.FormerEnd && b.Job != j.ID
@@ -329,34 +329,34 @@ func (s *State) backlogsTakenBy(j *Job, later int) (takers []task.JobID) {
 	return takers
 }
 
-// settleBacklogs notes with each key of an ended job which lines of its shard are unfinished.
-func (e jobEdit) settleBacklogs() {
+// updateBacklogs notes with each key of an ended job which lines of its shard are unfinished.
+func (e jobEdit) updateBacklogs() {
 	for later := range e.j.Stages {
 		spec := &e.j.Spec.Stages[later]
 		if spec.ShardsFrom == "" {
 			continue
 		}
-		from, output := source(&e.j.Spec.Spec, spec)
+		from, output := shardSource(&e.j.Spec.Spec, spec)
 		isKeyed := e.j.Spec.Stages[from].ShardKey != "" && output != ""
 		if !isKeyed || !e.s.Nodes.allHave(keepingBacklogs) {
 			continue
 		}
 		finished := e.s.finishedItems(e.j, later)
-		finder := e.s.newExcuseFinder()
+		finder := e.s.newExemptionFinder()
 		for k := range e.j.Stages[from].Len() {
 			if e.j.Shard(from, k).State == task.ShardSucceeded {
-				e.settleBacklog(e.j.ShardKey(from, k), later, e.s.unfinishedItems(e.j, later, k, finished), finder)
+				e.updateBacklog(e.j.ShardKey(from, k), later, e.s.unfinishedItems(e.j, later, k, finished), finder)
 			}
 		}
 	}
 }
 
-// settleBacklog stores the unfinished lines of one key for a later stage.
-func (e jobEdit) settleBacklog(key string, later int, lines []string, finder *excuseFinder) {
+// updateBacklog stores the unfinished lines of one key for a later stage.
+func (e jobEdit) updateBacklog(key string, later int, lines []string, finder *exemptionFinder) {
 	keys, stage := &e.s.Keys, e.j.Spec.Stages[later].Name
 	b, exists := keys.backlog(key, stage, e.s.Uptime)
 	b.Stage = stage
-	b.Excuses = finder.after(e.j.ID, key, b, lines)
+	b.Excuses = finder.afterJob(e.j.ID, key, b, lines)
 	b.Lines = strings.Clone(strings.Join(lines, "\n")) // one line alone would keep the whole output in memory
 	if exists {
 		keys.setBacklog(key, b)
@@ -367,7 +367,7 @@ func (e jobEdit) settleBacklog(key string, later int, lines []string, finder *ex
 	}
 	b.Job = e.j.ID
 	if e.s.checkSpace(b.weight()) != nil {
-		keys.forget(key) // the shard runs again, and makes the lines anew
+		keys.remove(key) // the shard runs again, and makes the lines anew
 		return
 	}
 	keys.setBacklog(key, b)
@@ -399,7 +399,7 @@ func (s *State) finishedItems(j *Job, stage int) map[string]bool {
 // unfinishedItems returns the items that a successful shard gives a later stage, except those in finished.
 func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bool) []string {
 	spec, st := &j.Spec.Stages[later], &j.Stages[later]
-	from, output := source(&j.Spec.Spec, spec)
+	from, output := shardSource(&j.Spec.Spec, spec)
 	sh := j.Shard(from, shard)
 	b, hasBacklog := s.Keys.backlog(j.ShardKey(from, shard), spec.Name, s.Uptime)
 	var items []string
@@ -418,7 +418,7 @@ func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bo
 // stagesFedBy returns the stages that take their shards from a stage.
 func (j *Job) stagesFedBy(stage int) (fed []int) {
 	for later := stage + 1; later < len(j.Stages); later++ {
-		from, _ := source(&j.Spec.Spec, &j.Spec.Stages[later])
+		from, _ := shardSource(&j.Spec.Spec, &j.Spec.Stages[later])
 		if from == stage {
 			fed = append(fed, later)
 		}
@@ -435,41 +435,41 @@ func (j *Job) itemsOfShard(stage, shard int) []string {
 // This file keeps a failure that success.at_least has tolerated from failing later jobs. The item stays in the backlog of its key and runs
 // again, but with an excuse: it counts only if it succeeds. Otherwise one dead link among two new ones would fail every night's job.
 
-// excusingItems is the feature that backlogs and stages store excuses.
-var excusingItems = task.Feature{Level: 12}
+// exemptingItems is the feature that backlogs and stages store excuses.
+var exemptingItems = task.Feature{Level: 12}
 
-// excuse says which failures of an item do not count. Each value includes the one before. The numbers are stored.
-type excuse uint8
+// exemption says which failures of an item do not count. Each value includes the one before. The numbers are stored.
+type exemption uint8
 
 const (
-	noExcuse      excuse = iota
-	excusedHere          // this stage has tolerated its failure
-	excusedOnward        // it has succeeded here, and runs again only for a tolerated failure in a later stage. Its own items inherit this
+	notExempt        exemption = iota
+	exemptHere                 // this stage has tolerated its failure
+	exemptDownstream           // it has succeeded here, and runs again only for a tolerated failure in a later stage. Its own items inherit this
 )
 
-// excusedList is the list of a shards.from stage, with an excuse for each item.
-type excusedList struct {
-	items   []string
-	excuses []excuse
+// exemptionList is the list of a shards.from stage, with an excuse for each item.
+type exemptionList struct {
+	items      []string
+	exemptions []exemption
 }
 
-func (l *excusedList) add(x excuse, items ...string) {
+func (l *exemptionList) add(x exemption, items ...string) {
 	l.items = append(l.items, items...)
 	for range items {
-		l.excuses = append(l.excuses, x)
+		l.exemptions = append(l.exemptions, x)
 	}
 }
 
-// storedExcuses returns the value for Stage.Excuses.
-func (l *excusedList) storedExcuses() []excuse {
-	if len(l.excuses) == 0 || slices.Max(l.excuses) == noExcuse {
+// storedExemptions returns the value for Stage.Excuses.
+func (l *exemptionList) storedExemptions() []exemption {
+	if len(l.exemptions) == 0 || slices.Max(l.exemptions) == notExempt {
 		return nil
 	}
-	return l.excuses
+	return l.exemptions
 }
 
-// excusesOfShard returns the excuses of a shard's items, or nil if its stage has none.
-func (j *Job) excusesOfShard(stage, shard int) []excuse {
+// exemptionsOfShard returns the excuses of a shard's items, or nil if its stage has none.
+func (j *Job) exemptionsOfShard(stage, shard int) []exemption {
 	all := j.Stages[stage].Excuses
 	if len(all) == 0 {
 		return nil
@@ -481,30 +481,30 @@ func (j *Job) excusesOfShard(stage, shard int) []excuse {
 	return all[r.Start:r.End]
 }
 
-// excusedItems counts the items of a shard whose failure does not count.
-func (j *Job) excusedItems(stage, shard int) (n int64) {
-	for _, x := range j.excusesOfShard(stage, shard) {
-		if x != noExcuse {
+// exemptItemCount counts the items of a shard whose failure does not count.
+func (j *Job) exemptItemCount(stage, shard int) (n int64) {
+	for _, x := range j.exemptionsOfShard(stage, shard) {
+		if x != notExempt {
 			n++
 		}
 	}
 	return n
 }
 
-// passedExcuse returns the excuse of the items that a shard gives a later stage. A batch does not say which of its items has made a line, so
+// inheritedExemption returns the excuse of the items that a shard gives a later stage. A batch does not say which of its items has made a line, so
 // all of them must pass one on.
-func (j *Job) passedExcuse(stage, shard int) excuse {
-	own := j.excusesOfShard(stage, shard)
-	if len(own) > 0 && slices.Min(own) == excusedOnward {
-		return excusedOnward
+func (j *Job) inheritedExemption(stage, shard int) exemption {
+	own := j.exemptionsOfShard(stage, shard)
+	if len(own) > 0 && slices.Min(own) == exemptDownstream {
+		return exemptDownstream
 	}
-	return noExcuse
+	return notExempt
 }
 
-// excuseFinder finds the excuses of backlogs. It reads each stage once, however many keys there are.
-type excuseFinder struct {
-	s      *State
-	earned map[stageOfJob]map[string]excuse
+// exemptionFinder finds the excuses of backlogs. It reads each stage once, however many keys there are.
+type exemptionFinder struct {
+	s     *State
+	cache map[stageOfJob]map[string]exemption
 }
 
 type stageOfJob struct {
@@ -512,45 +512,45 @@ type stageOfJob struct {
 	stage string
 }
 
-// newExcuseFinder returns nil below the level of excusingItems.
-func (s *State) newExcuseFinder() *excuseFinder {
-	if !s.Nodes.allHave(excusingItems) {
+// newExemptionFinder returns nil below the level of excusingItems.
+func (s *State) newExemptionFinder() *exemptionFinder {
+	if !s.Nodes.allHave(exemptingItems) {
 		return nil
 	}
-	return &excuseFinder{s, map[stageOfJob]map[string]excuse{}}
+	return &exemptionFinder{s, map[stageOfJob]map[string]exemption{}}
 }
 
 // ofBacklog returns the excuses of a key's backlog, by item. Level 11 has stored none, so the first and the last job that have had its lines
 // are asked, if they still exist.
-func (f *excuseFinder) ofBacklog(key string, b backlog) map[string]excuse {
+func (f *exemptionFinder) ofBacklog(key string, b backlog) map[string]exemption {
 	if f == nil || b.Lines == "" {
 		return nil
 	}
-	excuses := map[string]excuse{}
+	excuses := map[string]exemption{}
 	first := f.s.Keys.find(key, f.s.Uptime)
 	for i, item := range splitItems(b.Lines) {
 		if i < len(b.Excuses) {
 			excuses[item] = b.Excuses[i]
 		} else {
-			excuses[item] = max(f.earnedIn(first, b.Stage)[item], f.earnedIn(b.Job, b.Stage)[item])
+			excuses[item] = max(f.byItem(first, b.Stage)[item], f.byItem(b.Job, b.Stage)[item])
 		}
 	}
 	return excuses
 }
 
-// after returns the value for backlog.Excuses, when a job has ended and some lines of a backlog are left.
-func (f *excuseFinder) after(job task.JobID, key string, b backlog, left []string) []excuse {
+// afterJob returns the value for backlog.Excuses, when a job has ended and some lines of a backlog are left.
+func (f *exemptionFinder) afterJob(job task.JobID, key string, b backlog, left []string) []exemption {
 	if f == nil || len(left) == 0 {
 		return nil
 	}
 	old := f.ofBacklog(key, b)
-	earned := f.earnedIn(job, b.Stage)
-	return task.Map(left, func(item string) excuse { return max(old[item], earned[item]) })
+	earned := f.byItem(job, b.Stage)
+	return task.Map(left, func(item string) exemption { return max(old[item], earned[item]) })
 }
 
-// earnedIn returns the excuses that a stage of a job gives its unfinished items, by item. A job that is deleted gives none.
-func (f *excuseFinder) earnedIn(job task.JobID, name string) map[string]excuse {
-	earned, isKnown := f.earned[stageOfJob{job, name}]
+// byItem returns the excuses that a stage of a job gives its unfinished items, by item. A job that is deleted gives none.
+func (f *exemptionFinder) byItem(job task.JobID, name string) map[string]exemption {
+	earned, isKnown := f.cache[stageOfJob{job, name}]
 	j := f.s.Jobs.Get(job)
 	if isKnown || j == nil {
 		return earned
@@ -559,8 +559,8 @@ func (f *excuseFinder) earnedIn(job task.JobID, name string) map[string]excuse {
 	if stage < 0 || j.Spec.Stages[stage].ShardsFrom == "" {
 		return nil
 	}
-	earned = map[string]excuse{}
-	for k, x := range f.earnedByShards(j, stage) {
+	earned = map[string]exemption{}
+	for k, x := range f.byShard(j, stage) {
 		for _, item := range j.itemsOfShard(stage, k) {
 			other, isRepeated := earned[item]
 			if !isRepeated || x < other {
@@ -568,36 +568,36 @@ func (f *excuseFinder) earnedIn(job task.JobID, name string) map[string]excuse {
 			}
 		}
 	}
-	f.earned[stageOfJob{job, name}] = earned
+	f.cache[stageOfJob{job, name}] = earned
 	return earned
 }
 
-// earnedByShards returns the excuse that each shard of a stage has earned. A successful one needs an excuse for all that later stages have
+// byShard returns the excuse that each shard of a stage has earned. A successful one needs an excuse for all that later stages have
 // not finished of it.
-func (f *excuseFinder) earnedByShards(j *Job, stage int) []excuse {
+func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 	st := &j.Stages[stage]
-	earned := make([]excuse, st.Len())
+	earned := make([]exemption, st.Len())
 	for k := range earned {
 		if st.At(k).State == task.ShardSucceeded {
-			earned[k] = excusedOnward
+			earned[k] = exemptDownstream
 		} else if st.State == task.StagePartial {
-			earned[k] = excusedHere
+			earned[k] = exemptHere
 		}
 	}
 	for _, later := range j.stagesFedBy(stage) {
 		finished := f.s.finishedItems(j, later)
-		excuses := f.earnedIn(j.ID, j.Spec.Stages[later].Name)
-		counts := func(item string) bool { return excuses[item] == noExcuse }
+		excuses := f.byItem(j.ID, j.Spec.Stages[later].Name)
+		counts := func(item string) bool { return excuses[item] == notExempt }
 		for k := range earned {
-			if earned[k] == excusedOnward && slices.ContainsFunc(f.s.unfinishedItems(j, later, k, finished), counts) {
-				earned[k] = noExcuse
+			if earned[k] == exemptDownstream && slices.ContainsFunc(f.s.unfinishedItems(j, later, k, finished), counts) {
+				earned[k] = notExempt
 			}
 		}
 	}
 	return earned
 }
 
-// storesExcuses reports whether the job has something that needs excusingItems.
-func (j *Job) storesExcuses() bool {
+// storesExemptions reports whether the job has something that needs excusingItems.
+func (j *Job) storesExemptions() bool {
 	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Excuses) > 0 })
 }

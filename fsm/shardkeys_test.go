@@ -79,30 +79,30 @@ func TestShardKeyOutlivesJobUntilItExpires(t *testing.T) {
 
 func TestKeysAreBounded(t *testing.T) {
 	s := New()
-	for i := range 3 * keyPurge {
+	for i := range 3 * maxPurgedPerEntry {
 		s.Uptime = task.Millis(i)
 		s.Keys.add(itoa(i), "j1", s.Uptime, 1000)
 		s.Keys.add(itoa(i), "j1", s.Uptime, 1000) // adding a key again replaces its record
 	}
-	if len(s.Keys.at) != 3*keyPurge || s.Keys.ends.Len() > 2*len(s.Keys.at)+1001 {
-		t.Fatal(len(s.Keys.at), s.Keys.ends.Len())
+	if len(s.Keys.at) != 3*maxPurgedPerEntry || s.Keys.expiries.Len() > 2*len(s.Keys.at)+1001 {
+		t.Fatal(len(s.Keys.at), s.Keys.expiries.Len())
 	}
-	for want := 2 * keyPurge; want >= 0; want -= keyPurge { // each log entry deletes a limited number of keys
+	for want := 2 * maxPurgedPerEntry; want >= 0; want -= maxPurgedPerEntry { // each log entry deletes a limited number of keys
 		if s.ApplyEntry(1, &Entry{Idle: task.Hour}); len(s.Keys.at) != want || s.Keys.find("0", s.Uptime) != "" {
 			t.Fatal(len(s.Keys.at), want)
 		}
 	}
-	if s.weight() != 0 || s.Keys.table.Span() > cow.PageSize || s.Keys.ends.Len() > 0 {
-		t.Fatal(s.weight(), s.Keys.table.Span(), s.Keys.ends.Len())
+	if s.weight() != 0 || s.Keys.table.Span() > cow.PageSize || s.Keys.expiries.Len() > 0 {
+		t.Fatal(s.weight(), s.Keys.table.Span(), s.Keys.expiries.Len())
 	}
 	many := task.StageSpec{ShardKey: "k", Shards: maxKeys / 2}
-	if problem := s.room(&Spec{Spec: task.Spec{Stages: []task.StageSpec{many, many, {ShardKey: "k", Shards: 1}}}}); problem == nil {
+	if problem := s.checkSpaceForJob(&Spec{Spec: task.Spec{Stages: []task.StageSpec{many, many, {ShardKey: "k", Shards: 1}}}}); problem == nil {
 		t.Error("more keys than are allowed")
 	}
 	for i := range 600 {
 		s.Keys.add(itoa(i), "j1", s.Uptime, 1000)
 	}
-	s.Keys.renumber()
+	s.Keys.compact()
 	if s.Keys.table.Len() != 600 || s.Keys.find("599", s.Uptime) == "" {
 		t.Fatal(s.Keys.table.Len())
 	}
@@ -181,7 +181,7 @@ func (in inbox) runJob(id, items, want string, state task.JobState, bad ...strin
 func TestTheNextJobTakesOverWhatALaterStageHasNotFinished(t *testing.T) {
 	in := newInbox(t, Level, sendStage())
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobFailed, "x2", "y1")
-	if level := in.s.NeededLevel(); level != excusingItems.Level {
+	if level := in.s.NeededLevel(); level != exemptingItems.Level {
 		t.Errorf("the state needs level %d", level)
 	}
 	in.runJob("j2", "x y z", "z x2 y1 z1 z2", task.JobFailed, "y1")
@@ -409,7 +409,7 @@ func TestAnExcuseStaysWithItsItemWhenARetryKeepsShards(t *testing.T) {
 }
 
 func TestWhatAnEarlierLevelHasToleratedIsExcusedAfterTheUpgrade(t *testing.T) {
-	in := newInbox(t, excusingItems.Level-1, tolerant(sendStage()))
+	in := newInbox(t, exemptingItems.Level-1, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.runJob("j2", "x z u", "z u x2 z1 z2 u1 u2", task.JobFailed, "x2", "z1", "u1")
 	in.runJob("j3", "u v w", "v w u1 v1 v2 w1 w2", task.JobPartial, "u1")

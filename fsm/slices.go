@@ -11,8 +11,8 @@ func appendBounded[T any](list []T, v T, limit int) []T {
 	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
 }
 
-// replaced returns a copy of a list in which the record at index i is replaced by a changed copy.
-func replaced[T any](list []*T, i int, change func(*T)) []*T {
+// withUpdated returns a copy of a list in which the record at index i is replaced by a changed copy.
+func withUpdated[T any](list []*T, i int, change func(*T)) []*T {
 	list = slices.Clone(list)
 	list[i] = new(*list[i])
 	change(list[i])

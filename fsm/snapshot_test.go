@@ -109,7 +109,7 @@ func (f *filler) fillSpecial(v reflect.Value) bool {
 	switch p := v.Addr().Interface().(type) {
 	case **Spec:
 		*p = f.spec
-	case *parts:
+	case *specParts:
 		p.add("part")
 	case *[]Command: // each command is filled on its own
 	case *task.StageState:

@@ -23,14 +23,14 @@ type specs struct {
 // Spec is a decoded job spec with the bytes it came from.
 type Spec struct {
 	task.Spec
-	JSON      string
-	Digest    string         // hash of the job spec, excluding the job file's source text
-	needs     [][]int        // per stage, the indexes of the stages that it needs
-	orders    []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
-	speedKeys []speed.Key    // of each stage
-	newest    task.Feature
-	size      int64
-	users     int // number of jobs and schedules that use the spec
+	JSON          string
+	Digest        string         // hash of the job spec, excluding the job file's source text
+	needs         [][]int        // per stage, the indexes of the stages that it needs
+	orders        []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
+	speedKeys     []speed.Key    // of each stage
+	newestFeature task.Feature
+	size          int64
+	users         int // number of jobs and schedules that use the spec
 }
 
 func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) }
@@ -141,7 +141,7 @@ func checkSpec(sp *task.Spec) string {
 		if st.Name == "" || len(st.Name) > maxIDLength || sp.Stage(st.Name) != i {
 			return "stage " + itoa(i+1) + " needs a unique name"
 		}
-		if st.Shards < 1 && !dynamic(st) || st.Shards > task.MaxShards-total {
+		if st.Shards < 1 && !hasDynamicShards(st) || st.Shards > task.MaxShards-total {
 			return "stage " + st.Name + ": between 1 and " + itoa(task.MaxShards) + " tasks are allowed in a job"
 		}
 		total += st.Shards
@@ -157,7 +157,7 @@ func checkStage(sp *task.Spec, i int) string {
 	retry := &st.Retry
 	badFactor := retry.Factor < 0 || retry.Factor > 1000
 	switch {
-	case outsideOf(st.Size, task.MaxShards) || st.Size > 0 && !mayHaveBatches(st):
+	case outOfRange(st.Size, task.MaxShards) || st.Size > 0 && !mayHaveBatches(st):
 		return "size needs a list of items without shard_key and weights, and is at most " + itoa(task.MaxShards)
 	case len(st.Items) > 0 && st.ShardsFor(len(st.Items)) != st.Shards:
 		return "the number of items differs from the number of tasks"
@@ -167,7 +167,7 @@ func checkStage(sp *task.Spec, i int) string {
 		return "lease.ttl is too short or too long"
 	case badDuration(st.Lease.Heartbeat) || badDuration(st.Lease.StopGrace) || badDuration(st.Timeout) || badDuration(st.StallTimeout):
 		return "a duration is negative or too long"
-	case outsideOf(st.Resources.MilliCPU, task.MaxMilliCPU) || outsideOf(st.Resources.MemoryMB, task.MaxResourceMB) || outsideOf(st.Resources.DiskMB, task.MaxResourceMB):
+	case outOfRange(st.Resources.MilliCPU, task.MaxMilliCPU) || outOfRange(st.Resources.MemoryMB, task.MaxResourceMB) || outOfRange(st.Resources.DiskMB, task.MaxResourceMB):
 		return "a value in resources is negative or too large"
 	case !st.Resources.ValidGPU():
 		return "resources may ask for a fraction of one GPU, for whole GPUs, or for gpu_memory"
@@ -175,9 +175,9 @@ func checkStage(sp *task.Spec, i int) string {
 		return "max_renew_failures is negative or too large"
 	case retry.Attempts < 1 || retry.Attempts > maxRetries || retry.LeaseLosses < 1 || retry.LeaseLosses > maxRetries:
 		return "retry.attempts and retry.lease_losses must be from 1 to " + itoa(maxRetries)
-	case badDuration(retry.Initial) || badDuration(retry.Max) || badFactor || outsideOf(retry.JitterPct, 100):
+	case badDuration(retry.Initial) || badDuration(retry.Max) || badFactor || outOfRange(retry.JitterPct, 100):
 		return "the retry delays are out of bounds"
-	case outsideOf(st.Success.Percent, 100) || outsideOf(st.Success.Count, task.MaxShards):
+	case outOfRange(st.Success.Percent, 100) || outOfRange(st.Success.Count, task.MaxShards):
 		return "the number or percentage of tasks that must succeed is out of range"
 	case slices.ContainsFunc(retry.ExitCodes, func(r task.ExitRule) bool {
 		return exceeds32Bits(r.From) || exceeds32Bits(r.To) || !slices.Contains(task.ExitMeanings, r.Means)
@@ -228,14 +228,14 @@ func exceeds32Bits(n int) bool { return n < math.MinInt32 || n > math.MaxInt32 }
 
 func badDuration(m task.Millis) bool { return m < 0 || m > maxDuration }
 
-func outsideOf(n, most int) bool { return n < 0 || n > most }
+func outOfRange(n, most int) bool { return n < 0 || n > most }
 
-// dynamic reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
-func dynamic(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
+// hasDynamicShards reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
+func hasDynamicShards(st *task.StageSpec) bool { return st.ShardsFrom != "" || st.Broadcast }
 
 // derive computes the newest feature, the size, each stage's dependencies and the order in which its shards start. The job spec must be valid.
 func (sp *Spec) derive() {
-	sp.newest, sp.size = sp.Needs(len(sp.JSON)), sp.measure()
+	sp.newestFeature, sp.size = sp.Needs(len(sp.JSON)), sp.computeSize()
 	sp.needs, sp.orders = make([][]int, len(sp.Stages)), make([]*ready.Order, len(sp.Stages))
 	for i := range sp.Stages {
 		st := &sp.Stages[i]
@@ -249,8 +249,8 @@ func (sp *Spec) derive() {
 	}
 }
 
-// source parses a stage's shards_from setting into a stage index and an output name.
-func source(sp *task.Spec, st *task.StageSpec) (stage int, output string) {
+// shardSource parses a stage's shards_from setting into a stage index and an output name.
+func shardSource(sp *task.Spec, st *task.StageSpec) (stage int, output string) {
 	name, output, _ := strings.Cut(st.ShardsFrom, ".")
 	return sp.Stage(name), output
 }
@@ -267,7 +267,7 @@ func checkShards(sp *task.Spec, i int) string {
 	switch {
 	case ways > 1:
 		return "a stage may set only one of items, shards_from, range and broadcast"
-	case dynamic(st) && st.Shards != 0:
+	case hasDynamicShards(st) && st.Shards != 0:
 		return "a stage with shards_from or broadcast cannot set a number of tasks"
 	case st.Range != nil && !hasValidRange(st):
 		return "the range is invalid or does not match the number of tasks"
@@ -281,7 +281,7 @@ func checkShards(sp *task.Spec, i int) string {
 	if st.ShardsFrom == "" {
 		return ""
 	}
-	from, output := source(sp, st)
+	from, output := shardSource(sp, st)
 	namesEarlierStage := from >= 0 && from < i && dependsOn(sp, i, from)
 	namesList := namesEarlierStage && (output != "" || len(sp.Stages[from].Results) > 0)
 	if !namesList || len(output) > maxKeyLength {
@@ -361,20 +361,20 @@ func checkFiles(sp *task.Spec, i int) string {
 // could be renewed, and Raft would give up sending it.
 const partSize = 128 << 10
 
-// parts is the beginning of a large spec. The pieces are joined only once, because a growing slice would be copied again and again.
-type parts struct {
+// specParts is the beginning of a large spec. The pieces are joined only once, because a growing slice would be copied again and again.
+type specParts struct {
 	pieces []string
 	size   int
 }
 
-func (p *parts) add(piece string) {
+func (p *specParts) add(piece string) {
 	if piece != "" {
 		p.pieces = append(p.pieces, piece) // a snapshot may share the pieces before this one, which never change
 		p.size += len(piece)
 	}
 }
 
-func (p *parts) joined() string { return strings.Join(p.pieces, "") }
+func (p *specParts) joined() string { return strings.Join(p.pieces, "") }
 
 // PutSpecPart stores a part of a large spec, until a SubmitJob or RetryJob takes all parts. The state holds the parts of only one spec. A part
 // at offset 0 drops the earlier ones, and so does a new leader.
@@ -388,7 +388,7 @@ func (*PutSpecPart) Needs() task.Feature { return task.LongList }
 
 func (c *PutSpecPart) apply(s *State) Result {
 	if c.Offset == 0 {
-		s.parts = parts{}
+		s.parts = specParts{}
 	}
 	if c.Offset != s.parts.size || len(c.Data) > task.MaxListBytes-c.Offset {
 		return Result{Err: partsMissing()}
@@ -407,7 +407,7 @@ func (s *State) takeParts(own []byte, size int) (string, *task.Problem) {
 		return string(own), nil
 	}
 	stored := s.parts
-	s.parts = parts{}
+	s.parts = specParts{}
 	if stored.size != size || len(own) > 0 {
 		return "", partsMissing()
 	}

@@ -11,9 +11,9 @@ import (
 type NoteSpeeds struct{ News speed.Book }
 
 // Needs returns the level that the command needs.
-func (c *NoteSpeeds) Needs() task.Feature { return needOfBook(c.News) }
+func (c *NoteSpeeds) Needs() task.Feature { return featureOfSpeeds(c.News) }
 
-func needOfBook(b speed.Book) task.Feature {
+func featureOfSpeeds(b speed.Book) task.Feature {
 	if b.HasScores() || b.HasPlaces() {
 		return task.Scores
 	}
@@ -45,13 +45,13 @@ const shareWeight = 64
 
 // ShareOf returns what a machine has done of the stage, or the zero value.
 func (st *Stage) ShareOf(node task.NodeID) Share {
-	if i := st.shareAt(node); i >= 0 {
+	if i := st.shareIndex(node); i >= 0 {
 		return st.Shares[i]
 	}
 	return Share{}
 }
 
-func (st *Stage) shareAt(node task.NodeID) int {
+func (st *Stage) shareIndex(node task.NodeID) int {
 	return slices.IndexFunc(st.Shares, func(s Share) bool { return s.Node == node })
 }
 
@@ -61,11 +61,11 @@ func (e shardEdit) addUsage(u task.Usage, o task.Outcome) {
 		return
 	}
 	node := e.node().Info.ID
-	if e.st.shareAt(node) < 0 {
+	if e.st.shareIndex(node) < 0 {
 		e.st.Shares = append(e.st.Shares, Share{Node: node})
 		e.addWeight(shareWeight)
 	}
-	s := &e.st.Shares[e.st.shareAt(node)]
+	s := &e.st.Shares[e.st.shareIndex(node)]
 	if e.spec.Retry.Judge(o) == task.VerdictSucceeded {
 		s.Succeeded++
 		s.SumMB += int64(max(u.PeakMB, 0))
@@ -87,7 +87,7 @@ func (e stageEdit) dropShares() {
 
 // storesSpeeds reports whether the job has something that needs task.Speeds.
 func (j *Job) storesSpeeds() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.measured() })
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.hasUsageStats() })
 }
 
-func (st *Stage) measured() bool { return len(st.Shares)+len(st.Failures) > 0 || st.Moves > 0 }
+func (st *Stage) hasUsageStats() bool { return len(st.Shares)+len(st.Failures) > 0 || st.Moves > 0 }

@@ -48,8 +48,8 @@ type fileClash struct {
 	otherHasDir bool // the other stage has a folder of that name
 }
 
-// clashIn returns the first fileClash among the stages from which a stage gets files, or nil. It also works for a job that has ended.
-func (j *Job) clashIn(stage int) *fileClash {
+// findFileClash returns the first fileClash among the stages from which a stage gets files, or nil. It also works for a job that has ended.
+func (j *Job) findFileClash(stage int) *fileClash {
 	if len(j.Spec.Stages[stage].MoreFilesFrom) == 0 {
 		return nil
 	}
@@ -106,7 +106,7 @@ func (j *Job) StageReason(stage int) string {
 	if reason != stageFileClash {
 		return reason
 	}
-	clash := j.clashIn(stage)
+	clash := j.findFileClash(stage)
 	if clash == nil { // an update has changed files.from since
 		return "files.from: two stages returned different files of one name"
 	}
@@ -182,8 +182,8 @@ func (sh *Shard) IsUntouched(name string) bool {
 	return found
 }
 
-// offerUntouched adds the untouched inputs to the results of a stage that ends, except for those that it withholds (withheld.go).
-func (e stageEdit) offerUntouched() {
+// addUntouchedToResults adds the untouched inputs to the results of a stage that ends, except for those that it withholds (withheld.go).
+func (e stageEdit) addUntouchedToResults() {
 	if e.st.results.untouched == 0 {
 		return
 	}
@@ -192,7 +192,7 @@ func (e stageEdit) offerUntouched() {
 	for _, f := range e.st.Results() {
 		isMade[f.Name] = true
 	}
-	withholds := e.withholding(newest)
+	withholds := e.withholdFilter(newest)
 	staysBack := func(f task.File) bool { return isMade[f.Name] || newest[f.Name] != f.Sum || withholds(f.Name) }
 	for k := range e.st.Len() {
 		offered := without(e.st.At(k).untouched(), staysBack)
@@ -202,8 +202,8 @@ func (e stageEdit) offerUntouched() {
 	}
 }
 
-// withdrawUntouched undoes offerUntouched, for a stage that runs again.
-func (e stageEdit) withdrawUntouched() {
+// removeUntouchedFromResults undoes offerUntouched, for a stage that runs again.
+func (e stageEdit) removeUntouchedFromResults() {
 	e.dropWarning(WarnWithheld)
 	for k := range e.st.Len() {
 		if len(e.st.At(k).untouched()) > 0 {
@@ -264,11 +264,11 @@ func (j *Job) storesUntouched() bool {
 // failed task, which must not arrive as new. Or the stage only passes it on, like the style sheet of a site. What the other tasks have done
 // tells the two apart.
 
-// passingOnInPart is the feature that a partial stage withholds only what looks like the result of a single task, and names it.
-var passingOnInPart = task.Feature{Level: 12}
+// withholdingSelectively is the feature that a partial stage withholds only what looks like the result of a single task, and names it.
+var withholdingSelectively = task.Feature{Level: 12}
 
-// renewals says where the successful tasks of a stage have replaced inputs.
-type renewals struct {
+// replacedInputs says where the successful tasks of a stage have replaced inputs.
+type replacedInputs struct {
 	byAny map[string]bool // the top folders in which a task has replaced an input
 	// bySome has the top folders in which one task has changed an input and another has not. Each task has its own results there.
 	bySome map[string]bool
@@ -300,15 +300,15 @@ func splitFileName(name string) (stem, extension string) {
 	return base[:dot], base[dot:]
 }
 
-// renewals compares the results of the stage with its inputs. untouched has the checksums of its untouched inputs.
-func (e stageEdit) renewals(untouched map[string]task.Sum) renewals {
+// findReplacedInputs compares the results of the stage with its inputs. untouched has the checksums of its untouched inputs.
+func (e stageEdit) findReplacedInputs(untouched map[string]task.Sum) replacedInputs {
 	var sent []task.File = slices.Concat(e.j.Spec.Files, e.spec.Files)
 	wasSent := map[string]bool{}
 	for _, f := range sent {
 		wasSent[f.Name] = true
 	}
 	hasOneSuccess := e.st.successfulTasks() == 1
-	r := renewals{byAny: map[string]bool{}, bySome: map[string]bool{}, maybeBySome: map[fileKind]bool{}, made: map[fileKind]bool{}}
+	r := replacedInputs{byAny: map[string]bool{}, bySome: map[string]bool{}, maybeBySome: map[fileKind]bool{}, made: map[fileKind]bool{}}
 	for _, f := range e.st.Results() {
 		kind := kindOfFile(f.Name)
 		r.made[kind] = true
@@ -338,8 +338,8 @@ func (st *Stage) successfulTasks() (n int) {
 	return n
 }
 
-// stemsOfLostWork returns what the results of the unsuccessful shards may be named after: the stems of their items, or else their numbers.
-func (e stageEdit) stemsOfLostWork() map[string]bool {
+// stemsOfUnsuccessfulShards returns what the results of the unsuccessful shards may be named after: the stems of their items, or else their numbers.
+func (e stageEdit) stemsOfUnsuccessfulShards() map[string]bool {
 	items := e.j.Items(e.i)
 	stems := map[string]bool{}
 	for k := range e.st.Len() {
@@ -377,19 +377,19 @@ func mentionsAny(name string, stems map[string]bool) bool {
 	return false
 }
 
-// withholding returns a function that decides whether an ending stage withholds an untouched input. That function also adds the warning.
-func (e stageEdit) withholding(untouched map[string]task.Sum) (withholds func(name string) bool) {
+// withholdFilter returns a function that decides whether an ending stage withholds an untouched input. That function also adds the warning.
+func (e stageEdit) withholdFilter(untouched map[string]task.Sum) (withholds func(name string) bool) {
 	if int(e.st.Counts[task.ShardSucceeded]) == e.st.Len() {
 		return func(string) bool { return false }
 	}
-	renewed := e.renewals(untouched)
+	renewed := e.findReplacedInputs(untouched)
 	mayBeStale := func(name string) bool {
 		return renewed.byAny[topFolder(name)] && !slices.Contains(e.spec.Results, name)
 	}
-	if e.st.State != task.StagePartial || !e.s.Nodes.allHave(passingOnInPart) {
+	if e.st.State != task.StagePartial || !e.s.Nodes.allHave(withholdingSelectively) {
 		return mayBeStale
 	}
-	lostStems := e.stemsOfLostWork()
+	lostStems := e.stemsOfUnsuccessfulShards()
 	hasItems := len(e.j.Items(e.i)) > 0
 	return func(name string) bool {
 		if !mayBeStale(name) {

@@ -236,7 +236,7 @@ func TestAPartialStageWithholdsOnlyWhatMayBeAnOldResult(t *testing.T) {
 			if !slices.Equal(named, strings.Fields(c.warns)) {
 				t.Errorf("the warnings name %q, want %q", named, c.warns)
 			}
-			if c.warns != "" && l.s.NeededLevel() != passingOnInPart.Level {
+			if c.warns != "" && l.s.NeededLevel() != withholdingSelectively.Level {
 				t.Errorf("the state needs level %d", l.s.NeededLevel())
 			}
 			l.ok(0, &RetryJob{Job: "j1"})
@@ -248,7 +248,7 @@ func TestAPartialStageWithholdsOnlyWhatMayBeAnOldResult(t *testing.T) {
 func TestAFailedStageAndAnEarlierLevelWithholdTheWholeFolder(t *testing.T) {
 	const sent, made = "s/index.html=0 s/x.css=0", "s/index.html=1"
 	endInPart(t, Level, task.Success{}, nil, sent, made, made).offers(0, made)
-	endInPart(t, passingOnInPart.Level-1, task.Success{Count: 1}, nil, sent, made, made).offers(0, made)
+	endInPart(t, withholdingSelectively.Level-1, task.Success{Count: 1}, nil, sent, made, made).offers(0, made)
 }
 
 // withheld adds a partial stage that passes one input on, and withholds another.

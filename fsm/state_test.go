@@ -304,8 +304,8 @@ func TestObsoleteTimersAreDropped(t *testing.T) {
 			l.s.ApplyEntry(l.i, &Entry{Commands: []Command{&CancelJob{Job: task.JobID(id)}}})
 		}
 	}
-	if live := l.s.Jobs.live; live != 30 || l.s.waits.Len() > 1500 || l.s.Jobs.expiries.Len() > 1500 {
-		t.Fatalf("%d jobs wait, with %d retries and %d deadlines", live, l.s.waits.Len(), l.s.Jobs.expiries.Len())
+	if live := l.s.Jobs.live; live != 30 || l.s.retryTimers.Len() > 1500 || l.s.Jobs.expiries.Len() > 1500 {
+		t.Fatalf("%d jobs wait, with %d retries and %d deadlines", live, l.s.retryTimers.Len(), l.s.Jobs.expiries.Len())
 	}
 	if err := l.s.Check(); err != nil {
 		t.Fatal(err)

@@ -41,10 +41,10 @@ func (*ReportWake) Needs() task.Feature { return task.Waking }
 // IsNews reports whether applying the command would change the state. A report from an earlier start of the node changes nothing.
 func (c *ReportWake) IsNews(s *State) bool {
 	n := s.Nodes.Get(c.Node)
-	return n != nil && n.Gone == "" && n.Incarnation == c.Incarnation && n.Wake.WakeReport != c.stored()
+	return n != nil && n.Gone == "" && n.Incarnation == c.Incarnation && n.Wake.WakeReport != c.sanitized()
 }
 
-func (c *ReportWake) stored() task.WakeReport {
+func (c *ReportWake) sanitized() task.WakeReport {
 	r := c.Report
 	if !r.Allowed {
 		return task.WakeReport{}
@@ -60,7 +60,7 @@ func (c *ReportWake) apply(s *State) Result {
 		return Result{}
 	}
 	w := &s.Nodes.write(c.Node).Wake
-	w.WakeReport = c.stored()
+	w.WakeReport = c.sanitized()
 	if !w.Allowed {
 		*w = Wake{}
 	}

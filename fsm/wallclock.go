@@ -43,8 +43,8 @@ func (s *State) setWall(wall int64, elapsed task.Millis) {
 	case moved > ClockStep:
 		s.steps = appendBounded(s.steps, clockStep{From: before, To: wall, By: moved}, maxSteps)
 	case back && len(s.steps) > 0: // without an earlier forward jump, setting the clock back only corrects drift
-		s.rememberSchedules(before)
-		s.stepBack(-moved)
+		s.saveRewind(before)
+		s.rewindSchedules(-moved)
 	}
 }
 
@@ -54,9 +54,9 @@ func (s *State) WentBack(wall int64, elapsed task.Millis) bool {
 	return task.Millis(s.Wall-wall)+elapsed > ClockStep
 }
 
-// stepBack rewinds the schedules after a wall clock that was ahead has been corrected. The argument is the size of the
+// rewindSchedules rewinds the schedules after a wall clock that was ahead has been corrected. The argument is the size of the
 // correction.
-func (s *State) stepBack(by task.Millis) {
+func (s *State) rewindSchedules(by task.Millis) {
 	steps := slices.Clone(s.steps)
 	var wrong, right int64 // the first wrong reading of the wall clock, and the last correct one
 	for left := by; left > ClockStep && len(steps) > 0; {
@@ -111,9 +111,9 @@ type Span struct{ From, To int64 }
 // maxSpans limits how many periods of completed runs a schedule remembers. Above the limit, the two oldest periods are merged.
 const maxSpans = 16
 
-// ran records that the run planned for the time due has started, so that it is never repeated. before is the time of the previous
+// recordRun records that the run planned for the time due has started, so that it is never repeated. before is the time of the previous
 // run, and between is true if runs between the two were dropped.
-func (sc *Schedule) ran(before, due int64, between bool) {
+func (sc *Schedule) recordRun(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {
 		from = before
@@ -177,8 +177,8 @@ type rewoundSchedule struct {
 	LastNominal      string
 }
 
-// rememberSchedules stores a Rewind after the wall clock has gone back from the time from. Call it before the schedules go back too.
-func (s *State) rememberSchedules(from int64) {
+// saveRewind stores a Rewind after the wall clock has gone back from the time from. Call it before the schedules go back too.
+func (s *State) saveRewind(from int64) {
 	if !s.Nodes.allHave(rewinding) {
 		return
 	}

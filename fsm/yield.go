@@ -40,7 +40,7 @@ func (c *SetYield) apply(s *State) Result {
 	if _, problem := s.Nodes.member(c.Node); problem != nil {
 		return Result{Err: problem}
 	}
-	validRules := entriesFit(c.Rules.Hours) && entriesFit(c.Rules.Programs) && !outsideOf(c.Rules.Load, 100)
+	validRules := yieldEntriesWithinLimits(c.Rules.Hours) && yieldEntriesWithinLimits(c.Rules.Programs) && !outOfRange(c.Rules.Load, 100)
 	if !validRules || c.For < 0 || c.For > task.MaxYieldFor {
 		return refuse(task.ErrInvalid, "", "the rules for yielding are outside their limits")
 	}
@@ -70,7 +70,7 @@ func (c *SetYield) apply(s *State) Result {
 	return Result{}
 }
 
-func entriesFit(entries []string) bool {
+func yieldEntriesWithinLimits(entries []string) bool {
 	return len(entries) <= task.MaxYieldEntries && !slices.ContainsFunc(entries, func(e string) bool { return len(e) > task.MaxYieldText })
 }
 
@@ -185,7 +185,7 @@ func (sh *Shard) frozenTime() FrozenTime {
 	return *sh.Extra.FrozenTime
 }
 
-func (f FrozenTime) lasted(now task.Instant) task.Millis {
+func (f FrozenTime) attemptTotal(now task.Instant) task.Millis {
 	if f.On {
 		return f.Attempt + now.Sub(f.Since)
 	}
@@ -200,7 +200,7 @@ func (sh *Shard) FrozenSince() (since task.Instant, ok bool) {
 // Worked returns how long a shard's latest attempt has held its lease until now, without the time for which it was frozen.
 func (sh *Shard) Worked(now task.Instant) task.Millis {
 	if f := sh.frozenTime(); f.Fence == sh.Fence {
-		return now.Sub(sh.Granted) - f.lasted(now)
+		return now.Sub(sh.Granted) - f.attemptTotal(now)
 	}
 	return now.Sub(sh.Granted)
 }
@@ -218,7 +218,7 @@ func (s *State) FrozenTime(j *Job) (sum task.Millis) {
 	for i := range j.Stages {
 		for k := range j.Stages[i].Len() {
 			f := j.Stages[i].At(k).frozenTime()
-			sum += f.Earlier + f.lasted(s.Clock)
+			sum += f.Earlier + f.attemptTotal(s.Clock)
 		}
 	}
 	return sum
@@ -237,7 +237,7 @@ func (e shardEdit) freeze() {
 // thaw ends the freeze of a shard, if it is frozen.
 func (e shardEdit) thaw() {
 	if f := e.sh.frozenTime(); f.On {
-		f.Attempt = f.lasted(e.s.Clock)
+		f.Attempt = f.attemptTotal(e.s.Clock)
 		f.On = false
 		f.Since = 0
 		e.updateExtra(func(x *Extra) { x.FrozenTime = &f })

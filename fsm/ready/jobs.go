@@ -17,8 +17,8 @@ type Jobs struct {
 // seqList is a sorted list of job numbers with lazy deletion. A deleted number is stored as its bitwise complement until the list is
 // compacted.
 type seqList struct {
-	seqs []int64
-	dead int
+	seqs       []int64
+	tombstones int
 }
 
 func (l *seqList) find(seq int) (int, bool) {
@@ -47,19 +47,19 @@ func (q *Jobs) Set(priority, seq int, ready bool) {
 		q.n++
 	case ready && l.seqs[i] < 0:
 		l.seqs[i] = int64(seq)
-		l.dead--
+		l.tombstones--
 		q.n++
 	case !ready && found && l.seqs[i] >= 0:
 		l.seqs[i] = ^int64(seq)
-		l.dead++
+		l.tombstones++
 		q.n--
 		for len(l.seqs) > 0 && l.seqs[0] < 0 { // drop deleted jobs from the front of the list, so that scans need not skip them
 			l.seqs = l.seqs[1:]
-			l.dead--
+			l.tombstones--
 		}
-		if l.dead > 32 && l.dead*2 > len(l.seqs) {
+		if l.tombstones > 32 && l.tombstones*2 > len(l.seqs) {
 			l.seqs = slices.DeleteFunc(l.seqs, func(v int64) bool { return v < 0 })
-			l.dead = 0
+			l.tombstones = 0
 		}
 	}
 }
@@ -88,7 +88,7 @@ func Each(sets []*Jobs, yield func(seq int) bool) {
 // Top returns the highest priority of a job that is not above a limit, or -1.
 func (q *Jobs) Top(limit int) int {
 	for p := min(limit, Priorities-1); p >= 0 && q.n > 0; p-- {
-		if l := &q.lists[p]; len(l.seqs) > l.dead {
+		if l := &q.lists[p]; len(l.seqs) > l.tombstones {
 			return p
 		}
 	}

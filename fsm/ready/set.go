@@ -103,17 +103,17 @@ func (s *Set) Remove(shard int) {
 // From iterates over the set in scheduling order. It returns the first shard at or after position, or -1, and the position for
 // the next call.
 func (s *Set) From(position int) (shard, next int) {
-	if i := s.bit(position); i >= 0 {
+	if i := s.nextSetBit(position); i >= 0 {
 		return s.order.shardAt(i), i + 1
 	}
 	return -1, position
 }
 
 // Next returns the lowest shard number in the set that is at least from, or -1.
-func (s *Set) Next(from int) int { return cmp.Or(s.byNumber, s).bit(from) }
+func (s *Set) Next(from int) int { return cmp.Or(s.byNumber, s).nextSetBit(from) }
 
-// bit returns the first set bit at or after a position, or -1.
-func (s *Set) bit(from int) int {
+// nextSetBit returns the first set bit at or after a position, or -1.
+func (s *Set) nextSetBit(from int) int {
 	if s.n == 0 {
 		return -1
 	}

@@ -8,8 +8,8 @@ import (
 // Timers is a priority queue of timers, earliest first. Obsolete timers, such as those of cancelled shards, are removed lazily by
 // Clean.
 type Timers struct {
-	heap Heap[Entry]
-	most int // heap size above which Clean removes all obsolete timers
+	heap         Heap[Entry]
+	compactAbove int // heap size above which Clean removes all obsolete timers
 }
 
 // Entry is a timer in Timers. Place is an index whose meaning the caller defines.
@@ -62,10 +62,10 @@ func (a *Timers) Clean(holds func(Entry) bool) {
 	for len(a.heap) > 0 && !holds(a.heap[0]) {
 		a.heap.Pop()
 	}
-	if len(a.heap) > max(a.most, 1000) {
+	if len(a.heap) > max(a.compactAbove, 1000) {
 		a.heap = slices.DeleteFunc(a.heap, func(e Entry) bool { return !holds(e) })
 		a.heap.Init()
-		a.most = 2*len(a.heap) + 1000
+		a.compactAbove = 2*len(a.heap) + 1000
 	}
 }
 
