@@ -93,8 +93,8 @@ func (s *State) BoundFor(commands []Command) int64 {
 // limitForNewJobs returns how much of a bound new jobs may fill. The rest is for the checkpoints, outputs and results of those that run.
 func limitForNewJobs(bound int64) int64 { return bound - bound/20 }
 
-// NoRoomFor returns the error for a submit that certainly does not fit, so that its list need not be sent to all members first.
-func (s *State) NoRoomFor(c *SubmitJob, spec *task.Spec) *task.Problem {
+// PrecheckSpace returns the error for a submit that certainly does not fit, so that its list need not be sent to all members first.
+func (s *State) PrecheckSpace(c *SubmitJob, spec *task.Spec) *task.Problem {
 	bound := s.BoundFor([]Command{c})
 	mayExist := spec.Schedule != nil || spec.IdempotencyKey != "" || s.specs.byJSON[string(c.Spec)] != nil
 	if _, repeated := s.repeatedSubmit(c.RequestID); bound == 0 || mayExist || repeated {
@@ -209,7 +209,7 @@ func (s *State) evictFinishedJobs() (deleted []task.JobID) {
 	return deleted
 }
 
-// pruningEvictions is the level from which makeRoom uses onlyNeeded.
+// pruningEvictions is the level from which evictFinishedJobs uses pruneEvictions.
 var pruningEvictions = task.Feature{Level: 7}
 
 // pruneEvictions removes from a list of jobs to delete each one without which the others still free the given bytes. It tries small jobs first,

@@ -18,8 +18,8 @@ func (j *Job) queueCost() int {
 	return 1
 }
 
-// Idle reports whether the job is a launcher that has found nothing to do.
-func (j *Job) Idle() bool {
+// IsIdleLauncher reports whether the job is a launcher that has found nothing to do.
+func (j *Job) IsIdleLauncher() bool {
 	_, hasChild := j.stateIndex(task.ChildKey)
 	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
 }
@@ -82,7 +82,7 @@ func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	}
 }
 
-// recordStoppedLauncher remembers a launcher that is cancelled or ends, for tidyLaunchers.
+// recordStoppedLauncher remembers a launcher that is cancelled or ends, for cleanUpLaunchers.
 func (e jobEdit) recordStoppedLauncher() {
 	if e.j.Spec.IsLauncher() {
 		e.s.Schedules.stopped = append(e.s.Schedules.stopped, e.j.ID)
@@ -94,7 +94,7 @@ func (s *State) cleanUpLaunchers() {
 	for i := 0; i < len(s.Schedules.stopped); i++ { // the list grows if a child is a launcher too
 		switch j := s.Jobs.Get(s.Schedules.stopped[i]); {
 		case j == nil:
-		case j.Idle():
+		case j.IsIdleLauncher():
 			s.dropIdleRuns(j)
 		default:
 			s.cancelChildren(j, 0)
@@ -112,7 +112,7 @@ func (s *State) dropIdleRuns(latest *Job) {
 	sc := s.Schedules.write(i)
 	sc.Recent = slices.DeleteFunc(slices.Clone(sc.Recent), func(id task.JobID) bool {
 		j := s.Jobs.Get(id)
-		if j == nil || id == latest.ID || !j.Idle() {
+		if j == nil || id == latest.ID || !j.IsIdleLauncher() {
 			return false
 		}
 		s.deleteEarly(j)

@@ -83,7 +83,7 @@ type mJob struct {
 	due               int64
 	cancelling, final bool
 	closing           bool        // true while a cancelled job runs its cleanup stages
-	orderly           bool        // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and sittingOut
+	orderly           bool        // true while the cluster has the features orderlyCleanup, retriesWait, keepingBacklogs and excludingDroppedNodes
 	grace             task.Millis // what a cancel has named
 	keepsFiles        bool
 	turn              Turn

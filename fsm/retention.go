@@ -50,9 +50,9 @@ func (c *CollectJobs) apply(s *State) Result {
 // finishedOverLimit returns by how many the finished jobs exceed their limit.
 func (js *Jobs) finishedOverLimit() int { return len(js.at) - js.live - task.MaxFinishedJobs }
 
-// Collection returns the command that removes up to n jobs at the given uptime. If there are too many finished jobs, the names that have the
+// NextCollectJobs returns the command that removes up to n jobs at the given uptime. If there are too many finished jobs, the names that have the
 // most give way first, so that a frequent schedule does not erase the history of others. It may look at every job.
-func (s *State) Collection(uptime task.Millis, n int) *CollectJobs {
+func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
 	// A job that is kept also keeps the table from its place on, so near the table's limit the oldest must go.
 	if js.finishedOverLimit() <= 0 || s.Nodes.Unsupported(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
@@ -294,9 +294,9 @@ func (s *State) RemovedFiles(since uint64) (files []RemovedFile) {
 // NewestFence returns the highest fence that was granted.
 func (s *State) NewestFence() task.Fence { return s.Cluster.newestFence() }
 
-// Forgotten returns those of the fences that were granted, but that no stored job has. Nobody can ask for the output of their attempts,
+// ForgottenFences returns those of the fences that were granted, but that no stored job has. Nobody can ask for the output of their attempts,
 // now or later. It looks at every shard.
-func (s *State) Forgotten(fences []task.Fence) []task.Fence {
+func (s *State) ForgottenFences(fences []task.Fence) []task.Fence {
 	known := make(map[task.Fence]bool, len(fences))
 	for _, f := range fences {
 		known[f] = f > s.NewestFence()

@@ -40,7 +40,7 @@ func TestTheNameWithTheMostFinishedJobsGivesWay(t *testing.T) {
 		if l.ended("minute", task.MaxFinishedJobs+500); !c.fresh {
 			l.idle(task.Hour)
 		}
-		for collect := l.s.Collection(l.s.Uptime, 200); len(collect.Jobs) > 0; collect = l.s.Collection(l.s.Uptime, 200) {
+		for collect := l.s.NextCollectJobs(l.s.Uptime, 200); len(collect.Jobs) > 0; collect = l.s.NextCollectJobs(l.s.Uptime, 200) {
 			before := len(l.s.Jobs.at)
 			if l.ok(0, collect); len(l.s.Jobs.at) != before-len(collect.Jobs) {
 				t.Fatalf("%s: Apply keeps jobs that the leader chose", c.name)
@@ -145,7 +145,7 @@ func TestRemovedFilesAreThoseOfNoOtherJob(t *testing.T) {
 		for _, f := range s.RemovedFiles(since) {
 			got += string(f.Sum[:1])
 		}
-		if fences := s.Forgotten([]task.Fence{first, second, second + 1}); got != digits || fmt.Sprint(fences) != fmt.Sprint(forgotten) {
+		if fences := s.ForgottenFences([]task.Fence{first, second, second + 1}); got != digits || fmt.Sprint(fences) != fmt.Sprint(forgotten) {
 			t.Errorf("since %d: files %q and attempts %v, want %q and %v", since, got, fences, digits, forgotten)
 		}
 	}
@@ -186,7 +186,7 @@ func TestShardThatARetryKeepsIsNotForgotten(t *testing.T) {
 	l.run("j1")
 	fence := l.shard("j1", 0, 0).Fence
 	l.s.edit(l.s.Jobs.Get("j1").Seq).stage(0).setAside([]string{"item"})
-	if got := l.s.Forgotten([]task.Fence{fence}); len(got) > 0 {
+	if got := l.s.ForgottenFences([]task.Fence{fence}); len(got) > 0 {
 		t.Error("the shard would come back without its output")
 	}
 }

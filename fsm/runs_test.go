@@ -116,7 +116,7 @@ func TestActiveRunIsNotEndedForAbsentMachines(t *testing.T) {
 		l.ok(0, due("s", 100))
 		then(l)
 		l.ok(0, due("s", 200))
-		if sc := l.s.Schedules.Get("s"); l.s.Jobs.Get("s-100").State.Final() || sc.Skipped != 1 || !l.s.Busy("s") {
+		if sc := l.s.Schedules.Get("s"); l.s.Jobs.Get("s-100").State.Final() || sc.Skipped != 1 || !l.s.HasActiveRun("s") {
 			t.Errorf("%s: %s, %+v", name, l.s.Jobs.Get("s-100").State, sc)
 		}
 	}

@@ -145,7 +145,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 		return Result{Schedule: spec.Name, Existed: true, Repeated: true}
 	}
 	q, problem := s.Queues.forSpec(spec)
-	if problem := cmp.Or(c.checkRevision(s, spec.Name), problem, s.Schedules.Circle(&spec.Spec)); problem != nil {
+	if problem := cmp.Or(c.checkRevision(s, spec.Name), problem, s.Schedules.CheckCycle(&spec.Spec)); problem != nil {
 		return Result{Err: problem}
 	}
 	i, found := s.Schedules.find(spec.Name)

@@ -512,7 +512,7 @@ type stageOfJob struct {
 	stage string
 }
 
-// newExemptionFinder returns nil below the level of excusingItems.
+// newExemptionFinder returns nil below the level of exemptingItems.
 func (s *State) newExemptionFinder() *exemptionFinder {
 	if !s.Nodes.allHave(exemptingItems) {
 		return nil
@@ -597,7 +597,7 @@ func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 	return earned
 }
 
-// storesExemptions reports whether the job has something that needs excusingItems.
+// storesExemptions reports whether the job has something that needs exemptingItems.
 func (j *Job) storesExemptions() bool {
 	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Excuses) > 0 })
 }

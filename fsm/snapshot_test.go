@@ -223,7 +223,7 @@ func TestEveryFieldSurvivesASnapshot(t *testing.T) {
 	}
 }
 
-// A text or list of a node's info that infoFits forgets could grow without limit.
+// A text or list of a node's info that infoWithinLimits forgets could grow without limit.
 func TestEveryFieldOfANodesInfoIsLimited(t *testing.T) {
 	long := strings.Repeat("x", maxLabelBytes+1)
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[task.NodeInfo]()) {
@@ -239,12 +239,12 @@ func TestEveryFieldOfANodesInfoIsLimited(t *testing.T) {
 			v.Set(reflect.ValueOf([]task.GPU{{Vendor: task.GPUApple, Name: long}}))
 		default:
 			if v.Kind() != reflect.String {
-				t.Fatalf("NodeInfo.%s is a %s: limit its size in infoFits, and add its type here", field.Name, field.Type)
+				t.Fatalf("NodeInfo.%s is a %s: limit its size in infoWithinLimits, and add its type here", field.Name, field.Type)
 			}
 			v.SetString(long)
 		}
 		if c.apply(New()).Err == nil {
-			t.Errorf("infoFits does not limit NodeInfo.%s", field.Name)
+			t.Errorf("infoWithinLimits does not limit NodeInfo.%s", field.Name)
 		}
 	}
 }

@@ -414,9 +414,9 @@ func (s *State) takeParts(own []byte, size int) (string, *task.Problem) {
 	return stored.joined(), nil
 }
 
-// InParts divides a command with a large spec into the parts of that spec, and a last command that takes them. They must be committed in
+// SplitIntoParts divides a command with a large spec into the parts of that spec, and a last command that takes them. They must be committed in
 // this order, without another spec's parts between them. It returns no parts for other commands.
-func InParts(c Command) (parts []*PutSpecPart, last Command) {
+func SplitIntoParts(c Command) (parts []*PutSpecPart, last Command) {
 	var spec []byte
 	switch c := c.(type) {
 	case *SubmitJob:

@@ -40,7 +40,7 @@ func TestASpecInPartsArrivesWhole(t *testing.T) {
 	first, second := longJob("j1", "false", task.MaxSpecBytes), longJob("j1", "true", task.MaxSpecBytes)
 	for step, c := range []Command{first, &RetryJob{Job: "j1", Spec: second.Spec, Digest: second.Digest}} {
 		spec := []*SubmitJob{first, second}[step].Spec
-		parts, last := InParts(c)
+		parts, last := SplitIntoParts(c)
 		for i, part := range parts {
 			if p := commit(t, s, part); p != nil || len(part.Data) > partSize {
 				t.Fatal(p, len(part.Data))
@@ -63,7 +63,7 @@ func TestASpecInPartsArrivesWhole(t *testing.T) {
 }
 
 func TestASpecWithoutAllItsPartsIsRefused(t *testing.T) {
-	parts, last := InParts(longJob("j1", "true", 2*partSize))
+	parts, last := SplitIntoParts(longJob("j1", "true", 2*partSize))
 	for name, commands := range map[string][]Command{
 		"no parts":       {},
 		"a gap":          {parts[0], parts[2]},

@@ -202,7 +202,7 @@ func (e stageEdit) addUntouchedToResults() {
 	}
 }
 
-// removeUntouchedFromResults undoes offerUntouched, for a stage that runs again.
+// removeUntouchedFromResults undoes addUntouchedToResults, for a stage that runs again.
 func (e stageEdit) removeUntouchedFromResults() {
 	e.dropWarning(WarnWithheld)
 	for k := range e.st.Len() {
@@ -411,7 +411,7 @@ func (e stageEdit) withholdFilter(untouched map[string]task.Sum) (withholds func
 	}
 }
 
-// storesWithheld reports whether the job has something that needs passingOnInPart.
+// storesWithheld reports whether the job has something that needs withholdingSelectively.
 func (j *Job) storesWithheld() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnWithheld })
 }

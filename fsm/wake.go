@@ -38,8 +38,8 @@ type ReportWake struct {
 // Needs returns the level that the command needs.
 func (*ReportWake) Needs() task.Feature { return task.Waking }
 
-// IsNews reports whether applying the command would change the state. A report from an earlier start of the node changes nothing.
-func (c *ReportWake) IsNews(s *State) bool {
+// ChangesState reports whether applying the command would change the state. A report from an earlier start of the node changes nothing.
+func (c *ReportWake) ChangesState(s *State) bool {
 	n := s.Nodes.Get(c.Node)
 	return n != nil && n.Gone == "" && n.Incarnation == c.Incarnation && n.Wake.WakeReport != c.sanitized()
 }
@@ -56,7 +56,7 @@ func (c *ReportWake) sanitized() task.WakeReport {
 }
 
 func (c *ReportWake) apply(s *State) Result {
-	if !c.IsNews(s) {
+	if !c.ChangesState(s) {
 		return Result{}
 	}
 	w := &s.Nodes.write(c.Node).Wake

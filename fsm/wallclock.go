@@ -30,8 +30,8 @@ type clockStep struct {
 func (s *State) setWall(wall int64, elapsed task.Millis) {
 	before := s.Wall
 	moved := task.Millis(wall-s.Wall) - elapsed
-	back := s.WentBack(wall, elapsed)
-	returns := s.Returns(wall, elapsed)
+	back := s.ClockWentBack(wall, elapsed)
+	returns := s.ClockReturned(wall, elapsed)
 	s.Wall = wall
 	if returns {
 		s.restoreSchedules(moved)
@@ -48,9 +48,9 @@ func (s *State) setWall(wall int64, elapsed task.Millis) {
 	}
 }
 
-// WentBack reports whether the wall clock has been set back since the last Raft entry. If so, schedules wait until a new entry
+// ClockWentBack reports whether the wall clock has been set back since the last Raft entry. If so, schedules wait until a new entry
 // records the change.
-func (s *State) WentBack(wall int64, elapsed task.Millis) bool {
+func (s *State) ClockWentBack(wall int64, elapsed task.Millis) bool {
 	return task.Millis(s.Wall-wall)+elapsed > ClockStep
 }
 
@@ -209,9 +209,9 @@ func (r *Rewind) isStillBehind(wall int64) bool {
 	return wall < r.From && task.Millis(wall-r.To) < maxBehind
 }
 
-// Returns reports whether the wall clock has jumped forward since the last Raft entry, to the time from which it once went back or beyond.
+// ClockReturned reports whether the wall clock has jumped forward since the last Raft entry, to the time from which it once went back or beyond.
 // If so, schedules wait until a new entry records the change.
-func (s *State) Returns(wall int64, elapsed task.Millis) bool {
+func (s *State) ClockReturned(wall int64, elapsed task.Millis) bool {
 	r := s.Cluster.Rewind
 	return r != nil && wall >= r.From && task.Millis(wall-s.Wall)-elapsed > ClockStep
 }

@@ -132,9 +132,9 @@ type ReportYield struct {
 // Needs returns the level that the command needs.
 func (*ReportYield) Needs() task.Feature { return task.Yielding }
 
-// IsNews reports whether applying the command would change the state. A report about earlier rules, or from an earlier start of the node,
+// ChangesState reports whether applying the command would change the state. A report about earlier rules, or from an earlier start of the node,
 // changes nothing.
-func (c *ReportYield) IsNews(s *State) bool {
+func (c *ReportYield) ChangesState(s *State) bool {
 	n, r := s.Nodes.Get(c.Node), &c.Report
 	if n == nil || n.Gone != "" || n.Incarnation != c.Incarnation || r.Version == 0 || r.Version != n.Yield.Order.Version {
 		return false
@@ -149,7 +149,7 @@ func (c *ReportYield) apply(s *State) Result {
 	if len(r.Causes) > maxCauses || slices.ContainsFunc(r.Causes, tooLong) {
 		return refuse(task.ErrTooLarge, "", "a node gave too many or too long reasons for yielding")
 	}
-	if !c.IsNews(s) {
+	if !c.ChangesState(s) {
 		return Result{}
 	}
 	n := s.Nodes.write(c.Node)

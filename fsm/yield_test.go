@@ -77,7 +77,7 @@ func TestRandomHistoriesCountFrozenTime(t *testing.T) {
 						frozen[l.Fence] = slices.Contains(r.Report.Frozen, l.Fence)
 					}
 				}
-				if r.IsNews(m.s) {
+				if r.ChangesState(m.s) {
 					t.Fatalf("seed %d: %+v would be committed again and again", seed, r)
 				}
 			}
@@ -116,7 +116,7 @@ func TestEachRuleIsSetByItself(t *testing.T) {
 	if o := order(); len(o.Rules.Programs) != 0 || o.Rules.Load != 0 || len(o.Rules.Hours) != 1 || o.Until != 0 || l.s.Nodes.Get("a").Yields() {
 		t.Errorf("after --clear: %+v", o)
 	}
-	heir := l.s.Nodes.Get("a").Successor("b", "me")
+	heir := l.s.Nodes.Get("a").CommandsForSuccessor("b", "me")
 	if len(heir) != 1 || !slices.Equal(heir[0].(*SetYield).Rules.Hours, []string{"sat"}) || l.s.NeededLevel() != task.Yielding.Level {
 		t.Errorf("its successor gets %+v; the state needs level %d", heir, l.s.NeededLevel())
 	}

@@ -13,7 +13,7 @@ import (
 func (t *term) send(ctx context.Context, commands ...fsm.Command) (requests []*request) {
 	from := 0
 	for i, c := range commands {
-		if parts, last := fsm.InParts(c); len(parts) > 0 && t.tooNew(last) == nil {
+		if parts, last := fsm.SplitIntoParts(c); len(parts) > 0 && t.tooNew(last) == nil {
 			requests = append(append(requests, t.enqueue(commands[from:i]...)...), t.sendParts(ctx, parts, last))
 			from = i + 1
 		}

@@ -41,7 +41,7 @@ func (c *calls) removals(ctx context.Context, from task.NodeID, q *transport.Rem
 // forgotten tells a node which of its logs belong to no stored job.
 func (c *calls) forgotten(_ context.Context, _ task.NodeID, q *transport.Attempts) (*transport.Attempts, error) {
 	reply := &transport.Attempts{}
-	c.cfg.Log.Read(func(s *fsm.State) { reply.Fences = s.Forgotten(q.Fences) })
+	c.cfg.Log.Read(func(s *fsm.State) { reply.Fences = s.ForgottenFences(q.Fences) })
 	return reply, nil
 }
 

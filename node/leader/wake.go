@@ -32,7 +32,7 @@ func (c *calls) wakePlan(ctx context.Context, from task.NodeID, q *transport.Wak
 		return nil, task.NewProblem(task.ErrConflict, "the node has not registered yet", "")
 	}
 	report, news := &fsm.ReportWake{Node: from, Incarnation: q.Incarnation, Report: q.Report}, false
-	c.cfg.Log.Read(func(s *fsm.State) { news = report.IsNews(s) })
+	c.cfg.Log.Read(func(s *fsm.State) { news = report.ChangesState(s) })
 	if news && c.tooNew(report) == nil {
 		if _, err := c.commit(ctx, report); err != nil {
 			return nil, err

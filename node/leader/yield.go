@@ -14,7 +14,7 @@ func (c *calls) noteYield(ctx context.Context, from task.NodeID, q *transport.Po
 		return
 	}
 	report, news := &fsm.ReportYield{Node: from, Incarnation: q.Incarnation, Report: *q.Yield}, false
-	c.cfg.Log.Read(func(s *fsm.State) { news = report.IsNews(s) })
+	c.cfg.Log.Read(func(s *fsm.State) { news = report.ChangesState(s) })
 	if !news {
 		return
 	}

@@ -114,7 +114,7 @@ func (h *house) answer(_ context.Context, _ transport.Method, request, reply any
 		*r = transport.RemovalsReply{Count: s.Removals.Count, Fence: s.NewestFence(), Deleted: s.Jobs.Deleted(), Uptime: s.Uptime}
 	case *transport.Attempts:
 		h.searches++
-		r.Fences = s.Forgotten(request.(*transport.Attempts).Fences)
+		r.Fences = s.ForgottenFences(request.(*transport.Attempts).Fences)
 	}
 	return nil
 }

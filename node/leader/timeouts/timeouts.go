@@ -37,7 +37,7 @@ const maxCollect = 200
 // CollectJobs returns a command that deletes finished jobs that are past their retention or above the job limit. It may scan all jobs, so call it
 // rarely. more is true if further jobs may be left to delete.
 func CollectJobs(v *plan.View) (out []fsm.Command, more bool) {
-	c := v.State.Collection(v.Uptime, maxCollect)
+	c := v.State.NextCollectJobs(v.Uptime, maxCollect)
 	if len(c.Jobs) > 0 {
 		out = append(out, c)
 	}

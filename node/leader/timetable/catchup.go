@@ -32,7 +32,7 @@ func (t *Timetable) catchUp(s *fsm.State, e *entry, now schedule.Decision, wall 
 			return e.skipOverlapping(now, wall)
 		}
 		return nil, 0, false
-	case s.Busy(e.known.Name):
+	case s.HasActiveRun(e.known.Name):
 		e.checkAt = wall.Add(WatchWall) // the schedule is checked sooner if its current run ends
 		if !e.waiting {
 			e.waiting = true
@@ -68,7 +68,7 @@ func (e *entry) skipOverlapping(d schedule.Decision, wall time.Time) (out []fsm.
 func (t *Timetable) checkWaiting(s *fsm.State) {
 	t.waiting = slices.DeleteFunc(t.waiting, func(e *entry) bool {
 		queued := e.index >= 0
-		e.waiting = queued && s.Busy(e.known.Name)
+		e.waiting = queued && s.HasActiveRun(e.known.Name)
 		if !e.waiting {
 			e.checkAt = time.Time{}
 			t.queue.set(e, queued)

@@ -117,7 +117,7 @@ func (o *office) lead() {
 		return
 	}
 	for {
-		if wall := o.leaderWall().UnixMilli(); o.s.WentBack(wall, o.led()) || o.s.Returns(wall, o.led()) {
+		if wall := o.leaderWall().UnixMilli(); o.s.ClockWentBack(wall, o.led()) || o.s.ClockReturned(wall, o.led()) {
 			o.apply()
 		}
 		cs := o.timetable.Schedules(o.s, o.leaderWall())

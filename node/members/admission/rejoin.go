@@ -45,7 +45,7 @@ func rejoinCommands(s *fsm.State, from task.NodeID, q *transport.RejoinRequest, 
 	}
 	commands := []fsm.Command{&fsm.AdmitNode{Node: id, Name: old.Info.Name, Worker: old.WorkerOnly, Key: key}}
 	by := "node " + old.Info.Name
-	commands = append(commands, old.Successor(id, by)...)
+	commands = append(commands, old.CommandsForSuccessor(id, by)...)
 	if old.Draining { // nobody has asked for the rejoin, so it must not put the machine back to work
 		commands = append(commands, &fsm.SetNode{Node: id, Action: fsm.NodeDrain, By: by})
 	}

@@ -67,7 +67,7 @@ func (l *scan) isScheduled(j *fsm.Job) bool {
 // usual returns the longest run time among the recent successful runs of the same job file, and the number of these runs.
 func (l *scan) usual(j *fsm.Job) (longest task.Millis, runs int) {
 	for _, old := range l.jobs {
-		if old.Spec.Digest == j.Spec.Digest && old.State == task.JobSucceeded && !old.Idle() {
+		if old.Spec.Digest == j.Spec.Digest && old.State == task.JobSucceeded && !old.IsIdleLauncher() {
 			longest, runs = max(longest, old.EndedUptime-old.StartedUptime), runs+1
 		}
 	}

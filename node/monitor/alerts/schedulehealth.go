@@ -70,7 +70,7 @@ func (l *scan) readRuns() {
 			continue
 		}
 		st.success = later(st.success, j)
-		if j.State == task.JobSucceeded && !j.Idle() && st.timed < timedRuns {
+		if j.State == task.JobSucceeded && !j.IsIdleLauncher() && st.timed < timedRuns {
 			st.longest = max(st.longest, j.EndedUptime-j.StartedUptime)
 			st.timed++
 		}
