@@ -9,16 +9,21 @@ import (
 	"lanjobs/task"
 )
 
+// This file handles batches: shards that have several items. A task either takes its items one by one with Next, or gets them all at once as
+// arguments. If the first kind fails, its finished items are split off and kept. If the second kind fails, it is bisected to find the bad item.
+// An item's position is its index in the stage's list, or its number in the stage's range.
+
 // Taken is the progress of an attempt that takes its items one by one. It is replaced by a copy on every change.
 type Taken struct {
-	Current int64 // the position of the current item; all before it are finished
-	// What the finished items have produced. An output has the values of all of them, each on its own lines.
+	Current int64 // the position of the current item; all earlier items of the shard are finished
+	// The results, outputs and reports of the finished items. The values that several items give one output are joined by newlines.
 	Results []task.File
 	Outputs []task.KV
 	Reports []task.File `wire:"later"`
 }
 
-// Pace records when an attempt first told its position, which is when its start-up ended.
+// Pace records the time and position of an attempt's first progress report, which marks the end of its start-up. The speed of the task is
+// measured from there.
 type Pace struct {
 	Began    task.Instant
 	Position int64
@@ -35,6 +40,8 @@ type Next struct {
 // Needs returns task.NextItem.
 func (*Next) Needs() task.Feature { return task.NextItem }
 
+// apply finishes the current item, if any, and makes Step.Position the current one. The result has that item and the shard's range. A repeated
+// request, or one for the end of the range, changes nothing and sets Result.Existed.
 func (c *Next) apply(s *State) Result {
 	if problem := checkResultFiles(c.Step.Results, c.Step.Keepers); problem != nil {
 		return Result{Err: problem}
@@ -76,7 +83,7 @@ func (c *Next) apply(s *State) Result {
 	return Result{Range: r, Item: e.j.ItemAt(e.i, at)}
 }
 
-// firstUnstarted returns the first position of a shard's range that its task has not started, as far as it has told.
+// firstUnstarted returns the first position of the shard's range r that the task has not started, according to its last progress report.
 func (x *Extra) firstUnstarted(r task.ShardRange) int64 {
 	if x.HasCursor {
 		return x.Cursor
@@ -84,7 +91,8 @@ func (x *Extra) firstUnstarted(r task.ShardRange) int64 {
 	return r.Start
 }
 
-// finishItem changes x, a copy of the shard's record, so that the current item is finished with all that it has produced.
+// finishItem moves the results, outputs and reports of the current item into x.Taken, and advances to step.Position. x is a copy of the shard's
+// Extra, which the caller must discard if a limit is exceeded and an error is returned.
 func (e shardEdit) finishItem(x *Extra, step *task.Step) *task.Problem {
 	for _, kv := range step.Outputs {
 		if problem := checkOutput(kv); problem != nil {
@@ -113,7 +121,7 @@ func (e shardEdit) finishItem(x *Extra, step *task.Step) *task.Problem {
 	return cmp.Or(checkOutputs(done.Outputs), e.s.checkSpace(x.weight()-e.sh.Extra.weight()))
 }
 
-// joinOutputs returns the outputs of earlier items together with those of a later one.
+// joinOutputs merges the outputs of a later item into those of earlier items. Values with the same name are joined by a newline.
 func joinOutputs(earlier, later []task.KV) []task.KV {
 	if len(later) == 0 {
 		return earlier
@@ -126,12 +134,12 @@ func joinOutputs(earlier, later []task.KV) []task.KV {
 	}))
 }
 
-// finishedItems returns what the finished items of a running attempt have produced.
+// finishedItems returns what the finished items of the running attempt have produced. It never returns nil.
 func (x *Extra) finishedItems() *Taken { return cmp.Or(x.Taken, &nothingTaken) }
 
 var nothingTaken Taken
 
-// hasUntakenItems reports whether the shard's task has not got all its items, so that it cannot have succeeded.
+// hasUntakenItems reports whether the task of a batch has not asked for all its items. Its exit then cannot count as a success.
 func (e shardEdit) hasUntakenItems() bool {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	if taken := e.sh.extra().Taken; taken != nil {
@@ -140,8 +148,11 @@ func (e shardEdit) hasUntakenItems() bool {
 	return e.spec.Size > 0 && !e.spec.TakesAllItems()
 }
 
-// splitOffFinishedItems moves the items that an unsuccessful attempt has finished into a new shard, which has succeeded. The shard itself starts
-// at the current item from now on, and its earlier failures, which were not about that item, no longer count.
+// splitOffFinishedItems moves the items that an unsuccessful attempt has finished into a new shard, which is marked as succeeded. The original
+// shard then starts at the current item, and its failure counters are reset, because they were not about that item.
+//
+// The finished items run again if the shard cannot be split, or if mustRerunForOutput says so; with on_stop: fail, the latter fail instead.
+// printed says which part of the attempt's standard output belongs to them, and may be nil.
 func (e shardEdit) splitOffFinishedItems(end task.End, verdict task.Verdict, printed *task.Printed) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	x := e.sh.extra()
@@ -163,12 +174,12 @@ func (e shardEdit) splitOffFinishedItems(end task.End, verdict task.Verdict, pri
 	if printed != nil && printed.Current != x.Taken.Current { // the node has missed the answer to its last Next
 		printed = nil
 	}
-	printsAgain := e.mustRerunForOutput(end, verdict, printed != nil)
-	if printsAgain && e.spec.StartsOnce() {
+	mustRerun := e.mustRerunForOutput(end, verdict, printed != nil)
+	if mustRerun && e.spec.StartsOnce() {
 		done.failForLostOutput()
 		return
 	}
-	if printsAgain {
+	if mustRerun {
 		e.noteFinishedItemsRepeat(end, done.positions())
 		done.enqueue()
 		return
@@ -191,19 +202,21 @@ func (e shardEdit) splitOffFinishedItems(end task.End, verdict task.Verdict, pri
 	done.emit(task.EventShardState, task.Event{From: "running", To: "succeeded", Reason: "finished in shard " + itoa(e.k)})
 }
 
-// mustRerunForOutput reports whether the finished items of an unsuccessful attempt must run again, because their output is the job's result and
-// the log does not have exactly that. A killed program takes its buffer with it, and what the current item has printed would appear twice.
+// mustRerunForOutput reports whether the finished items of an unsuccessful attempt must run again to reproduce their standard output. That
+// applies only to jobs whose output is read in item order, and only if the log does not hold exactly that output: a killed program loses its
+// buffer, and what the current item has printed would appear twice after a retry. outputKnown says whether the worker has reported where the
+// output of the finished items ends.
 func (e shardEdit) mustRerunForOutput(end task.End, verdict task.Verdict, outputKnown bool) bool {
 	if e.j.Spec.Reader != task.ReaderInOrder || e.j.Stops(e.i) || e.st.Stopping {
 		return false
 	}
 	counted := verdict == task.VerdictRetry || verdict == task.VerdictElsewhere
-	itemDies := verdict == task.VerdictPermanent || counted && e.spec.Retry.Attempts <= 1
-	return !end.ByItself() || !itemDies && !outputKnown
+	itemFailsPermanently := verdict == task.VerdictPermanent || counted && e.spec.Retry.Attempts <= 1
+	return !end.ByItself() || !itemFailsPermanently && !outputKnown
 }
 
-// appendAttempt returns a history with one more attempt, and without the oldest beyond a limit. With output in order, an attempt that has
-// finished items stays, because readers find their output through it.
+// appendAttempt returns history with r appended, and without the oldest records beyond limit. If the job's output is read in item order, the
+// record of an attempt that has finished items is never dropped, because readers find the output of those items through it.
 func (e shardEdit) appendAttempt(history []task.AttemptRecord, r task.AttemptRecord, limit int) []task.AttemptRecord {
 	newest := appendBounded(history, r, limit)
 	dropped := history[:len(history)+1-len(newest)]
@@ -220,14 +233,16 @@ func (e shardEdit) appendAttempt(history []task.AttemptRecord, r task.AttemptRec
 	return slices.Concat(without(dropped, func(a task.AttemptRecord) bool { return !needed[a.Fence] }), newest)
 }
 
-// isolateCurrentItem moves the items after the current one into a new shard, so that they do not fail or wait with it.
+// isolateCurrentItem moves the items after the current one into a new pending shard, so that they do not fail or wait with the current item. It
+// does nothing unless the task takes its items one by one.
 func (e shardEdit) isolateCurrentItem() {
 	if taken := e.sh.extra().Taken; taken != nil {
 		e.splitOffTail(taken.Current + 1)
 	}
 }
 
-// Batched reports whether people count a stage's items or numbers instead of its shards.
+// Batched reports whether a stage's progress is counted in items or numbers instead of shards. That is so if the stage has a batch size, or if a
+// task has called Next.
 func (j *Job) Batched(stage int) bool { return j.Spec.Stages[stage].Size > 0 || j.Stages[stage].Asked }
 
 // Items returns the list of a stage's items, or nil if it has none.
@@ -258,8 +273,8 @@ func (j *Job) ItemAt(stage int, position int64) string {
 	return ""
 }
 
-// ShardsWithItem returns the shards that have an item, in order, among the stages that inStage selects. If no item is exactly name, it
-// returns the shards that have a file of that name in some folder.
+// ShardsWithItem returns the shards that contain the item name, in order, among the stages that inStage selects. If no item is exactly name and
+// name has no slash, it returns the shards with an item of that base name in any folder.
 func (j *Job) ShardsWithItem(name string, inStage func(stage int) bool) []task.ShardRef {
 	isExact := func(item string) bool { return item == name }
 	found := j.shardsWithItem(isExact, inStage)
@@ -271,6 +286,7 @@ func (j *Job) ShardsWithItem(name string, inStage func(stage int) bool) []task.S
 	return j.shardsWithItem(isInFolder, inStage)
 }
 
+// shardsWithItem returns the shards with an item for which matches is true, among the stages that inStage selects.
 func (j *Job) shardsWithItem(matches func(item string) bool, inStage func(stage int) bool) (found []task.ShardRef) {
 	for stage := range j.Stages {
 		items := j.Items(stage)
@@ -302,7 +318,7 @@ func (j *Job) InOrder(stage int) []int {
 	return order
 }
 
-// Place returns where a shard's work begins in the list or range of its stage.
+// Place returns the position of a shard's first item in the list or range of its stage. It is the sort key of InOrder.
 func (j *Job) Place(stage, shard int) int64 {
 	if r, ranged := j.RangeOf(stage, shard); ranged {
 		return r.Start
@@ -315,12 +331,12 @@ func (j *Job) Place(stage, shard int) int64 {
 
 // Tally counts a stage's work by state.
 type Tally struct {
-	In    [task.ShardStates]int64
-	Waits int64 // how many of the pending wait for their retry time
+	In    [task.ShardStates]int64 // indexed by task.ShardState
+	Waits int64                   // how many of the pending ones wait for their retry delay to pass
 	Total int64
 }
 
-// Tally counts the stage's shards.
+// Tally counts the stage's shards by state.
 func (st *Stage) Tally() Tally {
 	t := Tally{Waits: int64(st.Waits), Total: int64(st.Len())}
 	for state, n := range st.Counts {
@@ -329,8 +345,8 @@ func (st *Stage) Tally() Tally {
 	return t
 }
 
-// Tally counts the items of a Batched stage, and the shards of any other. Of a batch that takes its items one by one, only the current item
-// is running.
+// Tally counts by state the items of a Batched stage, or the shards of any other stage. In a running batch that takes its items one by one,
+// earlier items count as succeeded and later ones as pending. now matters only for Tally.Waits.
 func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 	st := &j.Stages[stage]
 	if !j.Batched(stage) {
@@ -356,7 +372,8 @@ func (j *Job) Tally(stage int, now task.Instant) (t Tally) {
 	return t
 }
 
-// lostWork returns how much of a stage has failed or was cancelled, and its total. It counts like Tally, but reads no shard.
+// lostWork returns how many items (in a Batched stage) or shards have failed or were cancelled, and how many there are in total. Unlike Tally, it
+// takes constant time.
 func (j *Job) lostWork(stage int) (lost, total int64) {
 	st := &j.Stages[stage]
 	if span := j.Span(stage); span != nil && j.Batched(stage) {
@@ -365,7 +382,7 @@ func (j *Job) lostWork(stage int) (lost, total int64) {
 	return int64(st.Counts[task.ShardFailed] + st.Counts[task.ShardCancelled]), int64(st.Len())
 }
 
-// Accepted returns the results of a shard that has succeeded, or those of the finished items of a batch that still runs.
+// Accepted returns the result files of a shard that has succeeded, or the result files of the finished items of a batch that still runs.
 func (sh *Shard) Accepted() []task.File {
 	if sh.State.Leased() {
 		return sh.extra().finishedItems().Results
@@ -373,8 +390,8 @@ func (sh *Shard) Accepted() []task.File {
 	return sh.Results()
 }
 
-// ShardWithResult returns the number of the shard that now has a result of the given shard. That is another shard if the attempt has failed or moved
-// since, because its finished items then become a new shard.
+// ShardWithResult returns the number of the shard that now holds the result file name, which the given shard has produced. The two differ if the
+// attempt has failed or moved since, because its finished items were then split off into a new shard.
 func (j *Job) ShardWithResult(stage, shard int, name string) int {
 	has := func(sh *Shard) bool {
 		_, found := slices.BinarySearchFunc(sh.Accepted(), task.File{Name: name}, task.ByName)
@@ -390,10 +407,11 @@ func (j *Job) ShardWithResult(stage, shard int, name string) int {
 	return shard
 }
 
-// DoneIn returns the shard whose attempt finished the items of this one, or nil if this shard has done its work itself.
+// DoneIn returns the number of the shard whose attempt finished this shard's items before they were split off. It returns nil if this shard was
+// not created that way.
 func (sh *Shard) DoneIn() *int { return sh.extra().DoneIn }
 
-// Printed returns which output of the attempt in DoneIn belongs to this shard, or nil if that is unknown.
+// Printed returns which part of the standard output of the attempt in DoneIn belongs to this shard, or nil if that is unknown.
 func (sh *Shard) Printed() *task.Printed {
 	if sh.DoneIn() == nil {
 		return nil
@@ -401,7 +419,7 @@ func (sh *Shard) Printed() *task.Printed {
 	return sh.Extra.Printed
 }
 
-// batchLevel returns the level that a job needs for Stage.GaveUp and Extra.Printed, or 0.
+// batchLevel returns the level that members need to store the job's Stage.GaveUp and Extra.Printed, or 0 if neither is set.
 func (j *Job) batchLevel() (level int) {
 	for i := range j.Stages {
 		st := &j.Stages[i]
@@ -433,12 +451,15 @@ func (j *Job) usesPositions() bool {
 	return false
 }
 
-// This file finds the bad items of batches that get all their items at once, and notices a command that fails for nearly every item.
+// Bisection and sampling.
+//
+// A failed batch that got all its items at once is bisected until the bad item is alone. If nothing in a long list has succeeded, single items
+// are tried as a sample, to notice early that the command fails for nearly every item.
 
 // sampling is the feature that a stage without any success tries single items. At exactly this level, it stops if they all fail.
 var sampling = task.Feature{Level: 7}
 
-// tryingEveryItem is the feature that a failed sample stops nothing, because the few good items of a list may be the ones that matter.
+// tryingEveryItem is the feature that a failed sample does not stop the stage, because the few good items of a list may be the ones that matter.
 var tryingEveryItem = task.Feature{Level: 8}
 
 // These numbers change what Apply does, so they are fixed.
@@ -448,8 +469,8 @@ const (
 	sampleParts              = 48  // the sample has one item of each batch, and one of each of this many parts that were cut from them
 )
 
-// bisect divides a failed shard that got all its items at once, and reports whether it did. Nobody knows which item is to blame until one
-// is alone.
+// bisect splits a failed shard that got all its items at once, and reports whether it did. The bad item is unknown until it is alone in a shard.
+// The second half usually becomes a new shard; while the stage takes a sample, the shard shrinks to a single item instead.
 func (e shardEdit) bisect() bool {
 	if e.sh.extra().Taken != nil || !e.spec.TakesAllItems() {
 		return false
@@ -468,7 +489,8 @@ func (e shardEdit) bisect() bool {
 	return true
 }
 
-// commandMayBeWrong reports whether the command of a long list may be wrong, because nothing has succeeded.
+// commandMayBeWrong reports whether the stage should try single items as a sample: takesSample is true, no shard has succeeded yet, and no sample
+// has stopped the stage before.
 func (e stageEdit) commandMayBeWrong() bool {
 	if e.st.Counts[task.ShardSucceeded] > 0 || e.st.GaveUp {
 		return false
@@ -476,7 +498,8 @@ func (e stageEdit) commandMayBeWrong() bool {
 	return e.j.takesSample(e.i) && e.s.Nodes.allHave(sampling)
 }
 
-// takesSample reports whether a stage works on a long list in batches that get all their items at once, and needs every item to succeed.
+// takesSample reports whether a stage qualifies for sampling: it has a long list in batches that get all their items at once, needs every item to
+// succeed, and is not stopping.
 func (j *Job) takesSample(stage int) bool {
 	st, spec := &j.Stages[stage], &j.Spec.Stages[stage]
 	if spec.Size == 0 || st.Asked || !spec.TakesAllItems() {
@@ -489,11 +512,11 @@ func (j *Job) takesSample(stage int) bool {
 	return items > maxUnsampledItems && spec.Success.Needed(items) == items
 }
 
-// initialBatchCount returns how many shards the stage had at first.
+// initialBatchCount returns how many shards the stage had before any was split.
 func (e stageEdit) initialBatchCount() int { return e.spec.ShardsFor(len(e.j.Items(e.i))) }
 
-// pickSampleItem returns the item of a range to try alone. Both ends of the list are tried, because bad items often come first or last. The other
-// picks are scattered, so that they do not fall in step with a list in which, say, every fourth item is bad.
+// pickSampleItem returns the position in r of the item to try alone. Both ends of the list are tried, because bad items often come first or last.
+// The other picks are scattered by a hash, so that they do not fall in step with a list in which, say, every fourth item is bad.
 func (e shardEdit) pickSampleItem(r task.ShardRange) int64 {
 	switch {
 	case r.Start == 0:
@@ -505,7 +528,8 @@ func (e shardEdit) pickSampleItem(r task.ShardRange) int64 {
 	return r.Start + int64(uint64(e.k)*golden>>32)*r.Len()>>32
 }
 
-// shrinkToItem moves the items before and after a position into new shards, as far as the ledger has room.
+// shrinkToItem reduces the shard to the item at position. The items before and after it move into new pending shards, as far as the ledger has
+// room.
 func (e shardEdit) shrinkToItem(position int64) {
 	e.splitOffTail(position + 1)
 	if r, _ := e.j.RangeOf(e.i, e.k); position > r.Start && e.maySplit() {
@@ -513,8 +537,9 @@ func (e shardEdit) shrinkToItem(position int64) {
 	}
 }
 
-// allSampleShards reports whether a failed sample would stop the stage, and f is true for each shard of the sample. These are fixed shards and
-// not the first that end, because a failure is often much quicker than a success.
+// allSampleShards reports whether f is true for every shard of the sample. It returns false if the sample is incomplete, or if a failed sample
+// would not stop the stage. The sample is the shards with the lowest numbers and not the first to end, because a failure is often much quicker
+// than a success.
 func (e stageEdit) allSampleShards(f func(*Shard) bool) bool {
 	if !e.commandMayBeWrong() || e.s.Nodes.allHave(tryingEveryItem) {
 		return false
@@ -527,8 +552,8 @@ func (e stageEdit) allSampleShards(f func(*Shard) bool) bool {
 	return true
 }
 
-// sampleRetryDelay returns how long a failed batch waits undivided, because the whole sample has failed but has attempts left. It
-// returns 0 if the batch need not wait.
+// sampleRetryDelay returns how long a failed batch should wait instead of being bisected, or 0 if it need not wait. It waits if every shard of
+// the sample has failed, but some of them have attempts left.
 func (e shardEdit) sampleRetryDelay() task.Millis {
 	wait, retries := task.Second, false
 	failed := func(sh *Shard) bool {
@@ -586,10 +611,13 @@ func (j *Job) NearlyAllFail(stage int) bool {
 	return failed > failuresToSuccess*(items.In[task.ShardSucceeded]+undecided)
 }
 
-// This file keeps halving from giving a command the files that it has changed already. A command such as mogrify works in place, goes on
-// after a bad file, and fails at its end. Nobody knows whether it has finished the files that it has changed, so they fail too.
+// Batches that change their item files.
+//
+// Bisection must not give a command the files that it has already changed. A command such as mogrify works in place, continues after a bad file,
+// and fails at its end. It is unknown whether it has finished the files that it has changed, so those items fail too.
 
-// changedReason is the reason in the event of such an item. Apply stores it, so the words must stay.
+// changedReason is the reason in the audit event of an item that fails because a failed batch has changed its file. Apply stores it, so the words
+// must stay.
 const changedReason = "the file has changed during a batch that failed; a retry may change it again"
 
 // ChangedByBatch reports whether the shard has failed because a failed batch has changed its file. It may have no attempt of its own.
@@ -598,14 +626,18 @@ func (sh *Shard) ChangedByBatch() bool { return sh.extra().ChangedByBatch }
 // namingFailedBatches is the feature of Shard.FailedBatch.
 var namingFailedBatches = task.Feature{Level: 12}
 
-// FailedBatch returns the items that the shard's failed attempt had, if some of them now belong to other shards. Otherwise it returns nil.
+// FailedBatch returns the original range of the shard's failed attempt, if some of those items have since been split off into other shards.
+// Otherwise it returns nil.
 func (sh *Shard) FailedBatch() *task.ShardRange { return sh.extra().FailedBatch }
 
+// storesFailedBatches reports whether a shard of the job needs the feature namingFailedBatches.
 func (j *Job) storesFailedBatches() bool {
 	return j.hasShard(func(sh *Shard) bool { return sh.FailedBatch() != nil })
 }
 
-// changedItems returns those positions of a report that must not be given to the command again, in ascending order.
+// changedItems returns the positions of the items that must fail because the failed batch has changed their files. They are the reported
+// positions within the shard's range, sorted and without duplicates. It returns nil if the batch would not be bisected, or if its stage allows
+// repeats.
 func (e shardEdit) changedItems(reported []int64) []int64 {
 	r := e.positions()
 	wouldBeHalved := r.Len() > 1 && e.sh.extra().Taken == nil && !e.j.Stops(e.i) && !e.st.Stopping
@@ -616,9 +648,9 @@ func (e shardEdit) changedItems(reported []int64) []int64 {
 	return without(slices.Compact(sorted), func(at int64) bool { return at < r.Start || at >= r.End })
 }
 
-// failChanged ends the failed attempt of a batch that has changed some item files. The shard keeps the first of them, and fails. Each other
-// one fails in a shard of its own, and the items between them become new batches. If the ledger has no room to divide a part, all of it
-// fails. It returns an editor that replaces e.
+// failChanged ends the failed attempt of a batch that has changed the item files at the given positions. The shard shrinks to the first changed
+// item, and fails. Each other changed item fails in a shard of its own, and the items between them become new pending batches. If the ledger has
+// no room to split a part, that whole part fails. It returns an editor that replaces e.
 func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	firstNew := e.st.Len()
 	batch := e.positions()
@@ -636,7 +668,8 @@ func (e shardEdit) failChanged(o task.Outcome, changed []int64) shardEdit {
 	return e
 }
 
-// splitAround divides the shard so that each of the sorted positions is alone in a shard. The shard keeps the first. e is not valid afterwards.
+// splitAround splits the shard so that each of the sorted positions is alone in a shard. The shard keeps the first position. The new shards are
+// not enqueued. e is not valid afterwards.
 func (e shardEdit) splitAround(positions []int64) {
 	rest := e.reserveForSplit()
 	if r := rest.positions(); positions[0] > r.Start && e.maySplit() {
@@ -653,7 +686,7 @@ func (e shardEdit) splitAround(positions []int64) {
 	}
 }
 
-// failOrEnqueuePart fails a new part of a batch if it has a changed item, and otherwise lets it run.
+// failOrEnqueuePart fails a shard that was just split off from a batch if it contains one of the changed positions, and enqueues it otherwise.
 func (e shardEdit) failOrEnqueuePart(changed []int64) {
 	r := e.positions()
 	next, _ := slices.BinarySearch(changed, r.Start)
@@ -668,6 +701,7 @@ func (e shardEdit) failOrEnqueuePart(changed []int64) {
 	e.emit(task.EventShardState, task.Event{From: "pending", To: "failed", Reason: changedReason})
 }
 
+// markChanged sets the shard's ChangedByBatch mark, and counts one failure.
 func (e shardEdit) markChanged() {
 	e.sh.Fails = increment(e.sh.Fails)
 	e.updateExtra(func(x *Extra) { x.ChangedByBatch = true })

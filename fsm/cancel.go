@@ -7,7 +7,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// CancelJob stops a job.
+// This file cancels whole jobs (CancelJob) and single shards (CancelShards), and keeps the files of cancelled attempts (KeepFiles).
+
+// CancelJob is the command that cancels a job.
 type CancelJob struct {
 	Job       task.JobID
 	Grace     task.Millis // how long running tasks get to exit; 0 uses the stage's setting
@@ -19,7 +21,7 @@ type CancelJob struct {
 	Automatic bool `wire:"later"`
 }
 
-// Needs returns what the command needs of all members.
+// Needs returns task.CancelledFiles for an automatic cancel, and otherwise the zero Feature.
 func (c *CancelJob) Needs() task.Feature {
 	if c.Automatic {
 		return task.CancelledFiles
@@ -27,7 +29,8 @@ func (c *CancelJob) Needs() task.Feature {
 	return task.Feature{}
 }
 
-// apply cancels the pending shards and marks the running ones to be stopped. A second cancel also stops the job's cleanup stages.
+// apply cancels the pending shards and marks the running ones to be stopped. A second cancel stops the job's cleanup stages if only they are
+// left, and otherwise can only shorten the grace period.
 func (c *CancelJob) apply(s *State) Result {
 	j, done := s.jobForRequest(c.Job, c.RequestID)
 	if done != nil {
@@ -65,7 +68,7 @@ type cancellation struct {
 	keepsFiles bool
 }
 
-// cancel stops the job's work. Its cleanup stages go on, if sparesCleanup says so.
+// cancel marks the job as being cancelled, and stops its stages. Its cleanup stages still run if sparesCleanup says so.
 func (e jobEdit) cancel(c cancellation) {
 	j := e.j
 	j.Cancelling = true
@@ -85,6 +88,8 @@ func (e jobEdit) cancel(c cancellation) {
 	e.stopStages()
 }
 
+// setKeepsFiles records whether the stopped tasks of a cancelled job keep their files. It stores false if the job has no result files, or if a
+// member is too old.
 func (e jobEdit) setKeepsFiles(keeps bool) {
 	mayHaveFiles := e.j.Spec.HasResults() || e.j.Spec.IsLauncher() // a launcher passes it on to its children
 	e.j.KeepsFiles = keeps && mayHaveFiles && e.s.Nodes.allHave(task.CancelledFiles)
@@ -96,7 +101,8 @@ func (e jobEdit) stopCleanup() {
 	e.stopStages()
 }
 
-// stopStages cancels the pending shards of a cancelled job, except those of cleanup stages that may still run.
+// stopStages cancels the pending shards of a cancelled job, except in cleanup stages that may still run. It then ends the stages that have no
+// running shard, and opens the cleanup stages that can start.
 func (e jobEdit) stopStages() {
 	for i := range e.j.Stages { // cancel all stages first, so that ending one stage does not start the next
 		if e.j.Stops(i) {
@@ -109,7 +115,9 @@ func (e jobEdit) stopStages() {
 	e.openStages()
 }
 
-// This file cancels some shards of a job while the others go on. See "a cancelled task stays stopped" in cli/tests/rules/LAWS.md.
+// Cancelling single shards.
+//
+// The other shards of the job continue. See "a cancelled task stays stopped" in cli/tests/rules/LAWS.md.
 
 // CancelShards is the command with which a person cancels shards. A pending one fails at once. A leased one is marked, and keeps its lease
 // until its attempt has ended, so that a retry cannot start it a second time while it still runs.
@@ -137,6 +145,7 @@ const cancelWeight = 32
 // Needs returns task.CancellingTasks.
 func (*CancelShards) Needs() task.Feature { return task.CancellingTasks }
 
+// apply fails the named shards that are pending, and marks the leased ones to be stopped. Result.Existed is true if nothing has changed.
 func (c *CancelShards) apply(s *State) Result {
 	j, done := s.jobForRequest(c.Job, c.RequestID)
 	if done != nil {
@@ -171,7 +180,7 @@ func (c *CancelShards) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// Check returns the error with which the ledger would refuse the command.
+// Check returns the error with which the ledger would refuse the command, or nil. It changes nothing.
 func (c *CancelShards) Check(s *State, j *Job) *task.Problem {
 	stage := j.Spec.Stage(c.Stage)
 	if stage < 0 {
@@ -198,6 +207,7 @@ func (c *CancelShards) Check(s *State, j *Job) *task.Problem {
 	return s.checkSpace(waiting * (cancelWeight + int64(len(clipText(c.By)))))
 }
 
+// checkFence returns an error if the command has a fence, but names several shards, or the fence is not that of the shard's latest attempt.
 func (c *CancelShards) checkFence(j *Job, st *Stage) *task.Problem {
 	first := c.Shards[0]
 	switch {
@@ -211,7 +221,7 @@ func (c *CancelShards) checkFence(j *Job, st *Stage) *task.Problem {
 	return nil
 }
 
-// Numbers returns the existing shards that the command names, in ascending order and each once. The job must have its stage.
+// Numbers returns the numbers of the existing shards that the command names, sorted and without duplicates. The stage c.Stage must exist in j.
 func (c *CancelShards) Numbers(j *Job) (numbers []int) {
 	for _, r := range normalizeRanges(c.Shards, j.Stages[j.Spec.Stage(c.Stage)].Len()) {
 		for k := r.First; k <= r.Last; k++ {
@@ -221,7 +231,7 @@ func (c *CancelShards) Numbers(j *Job) (numbers []int) {
 	return numbers
 }
 
-// failPendingAsCancelled fails a pending shard.
+// failPendingAsCancelled takes a pending shard out of the ready set, and fails it with the given cancel mark.
 func (e shardEdit) failPendingAsCancelled(mark Cancel) {
 	e.dequeue()
 	e.updateExtra(func(x *Extra) {
@@ -232,7 +242,8 @@ func (e shardEdit) failPendingAsCancelled(mark Cancel) {
 	e.setShardState(task.ShardFailed)
 }
 
-// markCancelled marks a leased shard, and reports whether that has changed anything. A second cancel can only shorten the grace period.
+// markCancelled puts the cancel mark on a leased shard, so that its task is stopped, and reports whether anything has changed. A second cancel
+// can only shorten the grace period.
 func (e shardEdit) markCancelled(mark Cancel) bool {
 	if earlier := e.sh.Cancel(); earlier != nil {
 		isShorter := mark.Grace > 0 && mark.Grace < e.j.effectiveGrace(e.i, earlier.Grace)
@@ -247,16 +258,16 @@ func (e shardEdit) markCancelled(mark Cancel) bool {
 	return true
 }
 
-// effectiveGrace returns the grace period that a cancel gives the tasks of a stage.
-func (j *Job) effectiveGrace(stage int, named task.Millis) task.Millis {
-	if named == 0 {
+// effectiveGrace returns the grace period that a cancel gives the tasks of a stage: requested, or the stage's stop_grace if requested is 0.
+func (j *Job) effectiveGrace(stage int, requested task.Millis) task.Millis {
+	if requested == 0 {
 		return j.Spec.Stages[stage].Lease.StopGrace
 	}
-	return named
+	return requested
 }
 
-// failCancelled ends a shard that is marked as cancelled, however its attempt has ended. The shard fails without a retry, or is cancelled
-// if its job or stage stops. It returns an editor that replaces e.
+// failCancelled ends the unsuccessful attempt of a shard that is marked as cancelled. The shard fails without a retry, or becomes cancelled if
+// its job or stage is stopping. Finished and unstarted items of a batch are split off first. It returns an editor that replaces e.
 func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdit {
 	e = e.reserveForSplit()
 	e.splitOffFinishedItems(o.End, task.VerdictPermanent, printed)
@@ -270,16 +281,16 @@ func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdi
 	return e
 }
 
-// Cancel returns the mark of a shard that a person has cancelled alone, or nil. The shard may still be stopping.
+// Cancel returns the mark of a shard that a person has cancelled individually (CancelShards), or nil. The shard may still be stopping.
 func (sh *Shard) Cancel() *Cancel { return sh.extra().Cancel }
 
-// WasOnlyStopped reports whether the shard was cancelled, alone, with its job or by fail_fast, without an attempt that has failed.
+// WasOnlyStopped reports whether the shard was cancelled (individually, with its job or by fail_fast) and has no failed attempt.
 func (sh *Shard) WasOnlyStopped() bool {
 	isCancelled := sh.State == task.ShardCancelled || sh.State == task.ShardFailed && sh.WasCancelled()
 	return isCancelled && sh.Fails == 0
 }
 
-// WasCancelled reports whether a person has cancelled the shard alone, and nobody has retried it since.
+// WasCancelled reports whether a person has cancelled the shard individually (CancelShards), and nobody has retried it since.
 func (sh *Shard) WasCancelled() bool { return sh.Cancel() != nil }
 
 // cancelledWork counts the failed shards of a stage that a person has cancelled.
@@ -289,7 +300,8 @@ type cancelledWork struct {
 	excused int64 // how many of their items have an excuse
 }
 
-// countCancelled is the part of count for such a shard. Its mark must not change while it is failed.
+// countCancelled adds a failed shard that a person has cancelled to Stage.cancelled (by is 1), or removes it (by is -1). The shard's cancel mark
+// must not change while it is failed.
 func (e shardEdit) countCancelled(by int64) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	e.st.cancelled.shards += by
@@ -297,7 +309,7 @@ func (e shardEdit) countCancelled(by int64) {
 	e.st.cancelled.excused += by * e.j.exemptItemCount(e.i, e.k)
 }
 
-// lostByCancel returns how much of lostWork a person has cancelled, without the items that have an excuse.
+// lostByCancel returns how many items or shards of lostWork a person has cancelled individually, without the excused items.
 func (j *Job) lostByCancel(stage int) int64 {
 	cancelled := j.Stages[stage].cancelled
 	if j.Span(stage) != nil && j.Batched(stage) {
@@ -321,7 +333,8 @@ func (j *Job) FailedOnlyByCancel() bool {
 	return found && j.State != task.JobExpired
 }
 
-// CancelledItems returns how many items or numbers fail with a cancelled shard. It is 1 for a shard that has no range.
+// CancelledItems returns how many items or numbers fail if a shard is cancelled: its whole range, or 1 if it has no range or if its current item
+// can be split off.
 func (j *Job) CancelledItems(stage, shard int) int64 {
 	r, ranged := j.RangeOf(stage, shard)
 	finishedItemsStay := j.Shard(stage, shard).extra().Taken != nil && j.Spec.Stages[stage].ShardKey == ""
@@ -331,7 +344,8 @@ func (j *Job) CancelledItems(stage, shard int) int64 {
 	return r.Len()
 }
 
-// BestOutcome returns how much of a stage can still succeed without a retry, and how much must. It counts like Tally.
+// BestOutcome returns how many items (in a Batched stage) or shards can still succeed without a retry, and how many the stage needs. Running
+// shards that are being cancelled count as lost.
 func (j *Job) BestOutcome(stage int) (most, needed int64) {
 	st := &j.Stages[stage]
 	lost, total := j.lostWork(stage)
@@ -356,22 +370,25 @@ func (j *Job) storesCancels() bool {
 	return j.KeepsFiles || j.hasShard(isMarked)
 }
 
-// This file keeps the files of cancelled tasks. The worker first reports the end of the attempt, so that no cleanup, lock or slot waits for
-// the copy. The ledger notes that files are coming, and accepts them later, without a lease.
+// Keeping the files of cancelled attempts.
+//
+// The worker first reports the end of the attempt, so that no cleanup, lock or slot waits for the copy. The ledger records that files are coming,
+// and accepts them later, without a lease.
 
-// ComingFiles says that the machine of a cancelled attempt is storing its files.
+// ComingFiles records that the machine of a cancelled attempt is still storing that attempt's files, and will send KeepFiles.
 type ComingFiles struct {
 	Fence       task.Fence
 	Attempt     int
 	Node        task.NodeID
 	Incarnation uint64       // the latest start of the node that is known to have the attempt
-	Since       task.Instant // when that start of the node began to store the files
+	Since       task.Instant // when that incarnation began to store the files
 }
 
 // comingWeight is the number of bytes counted for a ComingFiles value.
 const comingWeight = 96
 
-// KeepsFilesOf reports whether the files of a leased shard are kept because it was cancelled.
+// KeepsFilesOf reports whether a leased shard was cancelled in a way that lets its attempt keep its files. A cancel that kills at once keeps
+// none.
 func (j *Job) KeepsFilesOf(stage, shard int) bool {
 	mark := j.Shard(stage, shard).Cancel()
 	isKilledAlone := mark != nil && mark.Grace == task.NoGrace
@@ -382,7 +399,8 @@ func (j *Job) KeepsFilesOf(stage, shard int) bool {
 	return mark != nil || j.Stops(stage) && j.KeepsFiles
 }
 
-// expectFiles notes that the files of the attempt will follow its report, if they are wanted. Call it while the shard has its lease.
+// expectFiles records that the files of a cancelled attempt will follow its report, if KeepsFilesOf is true. Call it while the shard has its
+// lease.
 func (e shardEdit) expectFiles() {
 	if !e.j.KeepsFilesOf(e.i, e.k) {
 		return
@@ -392,15 +410,15 @@ func (e shardEdit) expectFiles() {
 	e.updateExtra(func(x *Extra) { x.Coming = &coming })
 }
 
-// dropComingFiles makes the ledger refuse the files that are still coming.
+// dropComingFiles stops waiting for the files of the shard's cancelled attempt, so that a later KeepFiles is refused.
 func (e shardEdit) dropComingFiles() {
 	if e.sh.extra().Coming != nil {
 		e.updateExtra(func(x *Extra) { x.Coming = nil })
 	}
 }
 
-// resumeComingFiles notes that a node which has started again still holds some cancelled attempts, and so stores their files from the start.
-// held is sorted.
+// resumeComingFiles restarts the wait for the files of cancelled attempts after node n has restarted, because the node stores them again from the
+// start. held is the sorted fences of the attempts that the node still has.
 func (s *State) resumeComingFiles(n *Node, held []task.Fence) {
 	isHeld := func(sh *Shard) bool {
 		coming := sh.extra().Coming
@@ -438,12 +456,12 @@ func (s *State) noteNoFilesFollow(ref task.ShardRef, r *task.Report) {
 	}
 }
 
-// HasOrAwaitsFailedFiles reports whether a failed or cancelled attempt of the shard has left files, or may have.
+// HasOrAwaitsFailedFiles reports whether the shard has files of a failed or cancelled attempt, or still expects some.
 func (sh *Shard) HasOrAwaitsFailedFiles() bool {
 	return len(sh.extra().Failed) > 0 || sh.extra().Coming != nil
 }
 
-// WantsFiles reports whether the ledger would accept KeepFiles from an attempt.
+// WantsFiles reports whether the ledger still expects the files of the cancelled attempt with this fence, and so would accept its KeepFiles.
 func (s *State) WantsFiles(ref task.ShardRef, fence task.Fence) bool {
 	j := s.Jobs.Get(ref.Job)
 	if j == nil || j.Shard(ref.Stage, ref.Shard) == nil {
@@ -471,8 +489,8 @@ func (s *State) StoringNode(j *Job, stage, shard int, now task.Instant) *Node {
 	return n
 }
 
-// OfflineNodeWithFiles returns the member that went away before it had stored the files of a cancelled attempt of a shard, or nil. It stores them
-// when it starts again.
+// OfflineNodeWithFiles returns the node that went offline before it had stored the files of the shard's cancelled attempt, or nil. The node
+// stores them when it starts again.
 func (s *State) OfflineNodeWithFiles(sh *Shard) *Node {
 	coming := sh.extra().Coming
 	if coming == nil {
@@ -485,7 +503,8 @@ func (s *State) OfflineNodeWithFiles(sh *Shard) *Node {
 	return n
 }
 
-// KeepFiles adds the files of a cancelled attempt to the failed files of its shard. It is refused unless State.WantsFiles is true.
+// KeepFiles is the command that adds the files of a cancelled attempt to the failed files of its shard. It is refused unless State.WantsFiles is
+// true.
 type KeepFiles struct {
 	Ref     task.ShardRef
 	Fence   task.Fence
@@ -496,6 +515,7 @@ type KeepFiles struct {
 // Needs returns task.CancelledFiles.
 func (*KeepFiles) Needs() task.Feature { return task.CancelledFiles }
 
+// apply adds the files and ends the wait for them. Files that exceed a limit are dropped, and the attempt's record says why.
 func (c *KeepFiles) apply(s *State) Result {
 	if problem := checkResultFiles(c.Files, nil); problem != nil {
 		return Result{Err: problem}
@@ -517,8 +537,8 @@ func (c *KeepFiles) apply(s *State) Result {
 	return Result{}
 }
 
-// mergeCancelledFiles returns the files of earlier attempts together with those of a cancelled one. The earlier files keep their names, because
-// they may show why the task has failed. problem names a file that has found no name.
+// mergeCancelledFiles returns the files of earlier attempts merged with the files of a cancelled attempt. If names collide, the new file is
+// renamed, because the earlier one may show why the task has failed. If the new name is taken too, the file is dropped, and problem names it.
 func mergeCancelledFiles(earlier, files []task.File, attempt int) (all []task.File, problem string) {
 	folders := map[string]bool{}
 	for _, f := range earlier {
@@ -545,7 +565,7 @@ func mergeCancelledFiles(earlier, files []task.File, attempt int) (all []task.Fi
 	return mergeFiles(earlier, added), problem
 }
 
-// isOrLiesInFile reports whether a name, or one of the folders above it, is that of a file in a sorted list.
+// isOrLiesInFile reports whether the path name, or one of its parent folders, is the name of a file in the sorted list.
 func isOrLiesInFile(name string, files []task.File) bool {
 	for ; name != ""; name = folderOf(name) {
 		if _, found := FindFile(files, name); found {
@@ -555,7 +575,7 @@ func isOrLiesInFile(name string, files []task.File) bool {
 	return false
 }
 
-// checkFailedFiles returns an error if the shard cannot have these failed files.
+// checkFailedFiles returns an error if replacing the shard's failed files by files would exceed a limit of the shard, the stage or the ledger.
 func (e shardEdit) checkFailedFiles(files []task.File) *task.Problem {
 	old := e.sh.extra().Failed
 	if e.failedFileCount()+len(files)-len(old) > task.MaxFiles || len(files) > 2*task.MaxResults {
@@ -564,6 +584,7 @@ func (e shardEdit) checkFailedFiles(files []task.File) *task.Problem {
 	return e.s.checkSpace(filesWeight(files) - filesWeight(old))
 }
 
+// failedFileCount returns how many files of failed or cancelled attempts the stage stores.
 func (e stageEdit) failedFileCount() (n int) {
 	if !e.j.State.Final() {
 		return e.st.results.failed
@@ -574,7 +595,8 @@ func (e stageEdit) failedFileCount() (n int) {
 	return n
 }
 
-// noteFilesNotKept adds to the record of an attempt why files of it are missing. It does nothing for an empty problem.
+// noteFilesNotKept appends problem, the reason why files are missing, to the message of the attempt with this fence. It does nothing if problem
+// is empty or the attempt is no longer in the history.
 func (e shardEdit) noteFilesNotKept(fence task.Fence, problem string) {
 	i := slices.IndexFunc(e.sh.History(), func(a task.AttemptRecord) bool { return a.Fence == fence })
 	if problem == "" || i < 0 {
@@ -591,11 +613,13 @@ func (e shardEdit) noteFilesNotKept(fence task.Fence, problem string) {
 	})
 }
 
+// Shortening the grace period.
+
 // shorteningGrace is the level from which a second cancel with a shorter grace period replaces that of the first.
 var shorteningGrace = task.Feature{Level: 13}
 
-// shortenGrace handles a further cancel of a job whose tasks are still stopping. It changes nothing unless it names a shorter grace period, so
-// that repeating a cancel does not cut short a task that is saving its work.
+// shortenGrace handles another cancel of a job whose tasks are still stopping. It changes nothing unless the command has a shorter grace period,
+// so that repeating a cancel does not cut short a task that is saving its work.
 func (c *CancelJob) shortenGrace(e jobEdit) Result {
 	grace := clampDuration(c.Grace)
 	if !e.j.isShorterGrace(grace) || !e.s.Nodes.allHave(shorteningGrace) {
@@ -618,7 +642,8 @@ func (s *State) shortenGraceOfChildren(launcher *Job, grace task.Millis) {
 	}
 }
 
-// isShorterGrace reports whether a grace period is shorter than the one that a task of the cancelled job has. 0 names none.
+// isShorterGrace reports whether grace is shorter than the longest grace period that a task of the cancelled job has. It returns false for 0,
+// which stands for the default.
 func (j *Job) isShorterGrace(grace task.Millis) bool {
 	longest := j.CancelGrace
 	if longest == 0 {

@@ -9,9 +9,11 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// This file stores checkpoints. See "a checkpoint includes its files" in cli/tests/rules/LAWS.md.
+// This file stores checkpoints, from which a later attempt of a shard resumes, and warns of state that they do not save. See "a checkpoint
+// includes its files" in cli/tests/rules/LAWS.md.
 
-// Checkpoint saves the progress of a running attempt, and replaces the earlier checkpoint whole. It requires a valid lease.
+// Checkpoint is the command that saves the progress of a running attempt. It replaces the shard's previous checkpoint completely, and requires a
+// valid lease.
 type Checkpoint struct {
 	Ref   task.ShardRef
 	Fence task.Fence
@@ -23,10 +25,10 @@ type Checkpoint struct {
 	Files   *task.CheckpointFiles `wire:"later"`
 	Unsaved task.Unsaved          `wire:"later"`
 
-	AfterStop bool `wire:"later"`
+	AfterStop bool `wire:"later"` // the task has saved it after it was told to stop
 }
 
-// Needs returns a feature if the command has more than a text.
+// Needs returns the newest feature that the command's optional fields use, or the zero Feature if it has only Data.
 func (c *Checkpoint) Needs() task.Feature {
 	if c.Files.HasAbsoluteLinks() {
 		return task.AbsoluteLinks
@@ -75,8 +77,8 @@ func (c *Checkpoint) apply(s *State) Result {
 	x.CheckpointAt = s.Clock
 	x.CheckpointBy = c.Fence
 	x.Ends = 0
-	isMadeUpFor := x.Unsaved.Kind == task.UnsavedJournal && !x.ResumedWithout
-	if c.Unsaved.Kind > x.Unsaved.Kind || isMadeUpFor {
+	supersedesMissingJournal := x.Unsaved.Kind == task.UnsavedJournal && !x.ResumedWithout
+	if c.Unsaved.Kind > x.Unsaved.Kind || supersedesMissingJournal {
 		x.Unsaved = c.Unsaved
 	}
 	x.Earlier = e.fallbackFor(c)
@@ -113,6 +115,7 @@ func (c *Checkpoint) check() *task.Problem {
 	return nil
 }
 
+// checkCheckpointFiles returns an error if a checkpoint has too many files, an invalid or duplicate name, or an invalid link.
 func checkCheckpointFiles(set *task.CheckpointFiles) *task.Problem {
 	isBadName := func(name string) bool { return task.BadFileName(name) != "" }
 	isBadLink := func(link task.CheckpointLink) bool { return !link.IsValid() }
@@ -133,13 +136,15 @@ func checkCheckpointFiles(set *task.CheckpointFiles) *task.Problem {
 // CheckpointFiles returns the files that belong to the shard's checkpoint, or nil if it was saved without any pattern.
 func (sh *Shard) CheckpointFiles() *task.CheckpointFiles { return sh.extra().CheckpointFiles }
 
-// HasSavedState reports whether the shard's next attempt would get something from an earlier one.
+// HasSavedState reports whether an unsuccessful or unfinished shard has a checkpoint or saved results, from which its next attempt would resume.
 func (sh *Shard) HasSavedState() bool {
 	return sh.State != task.ShardSucceeded && (sh.Checkpoint() != nil || len(sh.extra().Saved) > 0)
 }
 
+// checkpointFiles returns the files of the latest checkpoint, or nil.
 func (x *Extra) checkpointFiles() []task.File { return filesOf(x.CheckpointFiles) }
 
+// filesOf returns set.Files, or nil if set is nil.
 func filesOf(set *task.CheckpointFiles) []task.File {
 	if set == nil {
 		return nil
@@ -147,7 +152,7 @@ func filesOf(set *task.CheckpointFiles) []task.File {
 	return set.Files
 }
 
-// dropCheckpoint frees the checkpoint of a shard that will not resume. Its number stays for display.
+// dropCheckpoint frees the checkpoint of a shard that will not resume. The sequence number stays for display.
 func (x *Extra) dropCheckpoint() {
 	x.Checkpoint = task.Checkpoint{Seq: x.Checkpoint.Seq}
 	x.CheckpointFiles = nil
@@ -160,6 +165,7 @@ func (x *Extra) checkpointWeight() int64 {
 	return n + checkpointFilesWeight(x.CheckpointFiles) + x.Earlier.weight()
 }
 
+// checkpointFilesWeight returns the approximate bytes that set, which may be nil, uses in the ledger.
 func checkpointFilesWeight(set *task.CheckpointFiles) int64 {
 	if set == nil {
 		return 0
@@ -175,11 +181,13 @@ func checkpointFilesWeight(set *task.CheckpointFiles) int64 {
 	return n
 }
 
+// needsWholeCheckpoints reports whether a checkpoint needs task.WholeCheckpoints, because it has links or has missed an SQLite journal.
 func needsWholeCheckpoints(set *task.CheckpointFiles, unsaved task.Unsaved) bool {
 	hasLinks := set != nil && len(set.Links) > 0
 	return hasLinks || unsaved.Kind == task.UnsavedJournal
 }
 
+// storesWholeCheckpoint reports whether the shard's checkpoint needs task.WholeCheckpoints.
 func (sh *Shard) storesWholeCheckpoint() bool {
 	return needsWholeCheckpoints(sh.CheckpointFiles(), sh.extra().Unsaved)
 }
@@ -204,10 +212,14 @@ func (j *Job) storesCheckpointing() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnsaved || w.Kind == WarnCheckpointFile })
 }
 
-// This file keeps the checkpoint before a stop's save, because a handler that crashes while it writes leaves a state that nothing can read.
-// A failure does not show whether the checkpoint is its cause. So a shard goes back only when it would otherwise fail permanently.
+// Falling back to an earlier checkpoint.
+//
+// A signal handler that crashes while it writes leaves a checkpoint that nothing can read. So when a task saves after it was told to stop, the
+// ledger keeps the previous checkpoint as a fallback. A failure does not show whether the checkpoint has caused it, so a shard falls back only
+// when it would otherwise fail permanently.
 
-// EarlierCheckpoint is a checkpoint that a stop's save has replaced. It needs task.EarlierCheckpoints.
+// EarlierCheckpoint is the fallback that the ledger keeps when a task replaces its checkpoint after it was told to stop. It needs
+// task.EarlierCheckpoints.
 type EarlierCheckpoint struct {
 	Data    []byte
 	Output  []byte
@@ -216,7 +228,8 @@ type EarlierCheckpoint struct {
 	InUse   bool // attempts start from it, until one fails or stores a checkpoint
 }
 
-// ResumesFrom returns the checkpoint that the shard's next attempt gets, or nil. It has the number of the last one, so that numbers only grow.
+// ResumesFrom returns the checkpoint that the shard's next attempt gets, or nil. That is the earlier checkpoint while the shard falls back, but
+// always with the latest sequence number, so that the numbers only grow.
 func (sh *Shard) ResumesFrom() *task.Checkpoint {
 	x := sh.extra()
 	if x.isFallingBack() {
@@ -225,7 +238,7 @@ func (sh *Shard) ResumesFrom() *task.Checkpoint {
 	return sh.Checkpoint()
 }
 
-// ResumesWith returns the files that belong to ResumesFrom, or nil.
+// ResumesWith returns the files of the checkpoint that ResumesFrom returns, or nil.
 func (sh *Shard) ResumesWith() *task.CheckpointFiles {
 	x := sh.extra()
 	if x.isFallingBack() {
@@ -234,9 +247,11 @@ func (sh *Shard) ResumesWith() *task.CheckpointFiles {
 	return x.CheckpointFiles
 }
 
+// isFallingBack reports whether attempts start from the earlier checkpoint instead of the latest one.
 func (x *Extra) isFallingBack() bool { return x.Earlier != nil && x.Earlier.InUse }
 
-// stopFallingBack makes the last checkpoint count again. The earlier one stays, because an outage may have failed all attempts alike.
+// stopFallingBack makes attempts start from the latest checkpoint again. The earlier checkpoint stays, because an outage may have failed all
+// attempts alike.
 func (x *Extra) stopFallingBack() {
 	if x.isFallingBack() {
 		x.Earlier = new(*x.Earlier)
@@ -244,11 +259,13 @@ func (x *Extra) stopFallingBack() {
 	}
 }
 
-// fallbackFor returns the checkpoint to keep beside one that is about to be stored, or nil.
+// fallbackFor returns the checkpoint to keep as a fallback when c is stored, or nil. Only a save after a stop has one, and only with
+// checkpoint_every and several attempts. It is the current checkpoint, unless an older fallback exists and c does not prove the current one
+// readable.
 func (e shardEdit) fallbackFor(c *Checkpoint) *EarlierCheckpoint {
 	x := *e.sh.extra()
-	mayGoBack := e.spec.CheckpointEvery != 0 && e.spec.Retry.Attempts > 1
-	if !c.AfterStop || !mayGoBack || x.Checkpoint.Seq == 0 {
+	mayFallBack := e.spec.CheckpointEvery != 0 && e.spec.Retry.Attempts > 1
+	if !c.AfterStop || !mayFallBack || x.Checkpoint.Seq == 0 {
 		return nil
 	}
 	if x.Earlier != nil && !x.isProvedReadableBy(c) {
@@ -261,8 +278,9 @@ func (e shardEdit) fallbackFor(c *Checkpoint) *EarlierCheckpoint {
 	return &EarlierCheckpoint{Data: x.Checkpoint.Data, Output: x.Checkpoint.Output, Files: x.CheckpointFiles, Unsaved: x.Unsaved}
 }
 
-// isProvedReadableBy reports whether an attempt has resumed from the last checkpoint, and has replaced all files in which that differs from the
-// earlier one. Less proves nothing, because a program can add to its log before it reads its state.
+// isProvedReadableBy reports whether the new checkpoint c proves that the stored one can be resumed from. It does if another attempt has resumed
+// from the stored checkpoint, and has rewritten every file in which that differs from x.Earlier. Less proves nothing, because a program can
+// append to its log before it reads its state. x.Earlier must not be nil.
 func (x *Extra) isProvedReadableBy(c *Checkpoint) bool {
 	if x.isFallingBack() || x.CheckpointBy == c.Fence {
 		return false
@@ -273,6 +291,7 @@ func (x *Extra) isProvedReadableBy(c *Checkpoint) bool {
 	return !slices.ContainsFunc(x.checkpointFiles(), isUntried) && !c.hasContentOf(x)
 }
 
+// sumsByName returns a map from file name to checksum.
 func sumsByName(files []task.File) map[string]task.Sum {
 	sums := make(map[string]task.Sum, len(files))
 	for _, f := range files {
@@ -281,7 +300,7 @@ func sumsByName(files []task.File) map[string]task.Sum {
 	return sums
 }
 
-// hasContentOf reports whether the command saves what a shard's last checkpoint has.
+// hasContentOf reports whether the command has the same data, output, files and folders as the latest checkpoint in x.
 func (c *Checkpoint) hasContentOf(x *Extra) bool {
 	if !bytes.Equal(c.Data, x.Checkpoint.Data) || !bytes.Equal(c.Output, x.Checkpoint.Output) {
 		return false
@@ -293,8 +312,8 @@ func (c *Checkpoint) hasContentOf(x *Extra) bool {
 	return slices.EqualFunc(c.Files.Files, x.CheckpointFiles.Files, isSame) && slices.Equal(c.Files.Folders, x.CheckpointFiles.Folders)
 }
 
-// mayFallBack reports whether a shard that has used up its attempts gets one more. The attempt that has failed must have started from the
-// stop's save: one that has stored it, as at a timeout, has not tried it.
+// mayFallBack reports whether a shard that has used up its attempts gets one more, from its earlier checkpoint. The failed attempt must have
+// started from the latest checkpoint. An attempt that has stored that checkpoint itself, as at a timeout, has not tested it.
 func (e shardEdit) mayFallBack(verdict task.Verdict) bool {
 	x := e.sh.extra()
 	mayBeRepeated := verdict != task.VerdictPermanent && e.spec.Retry.Attempts > 1
@@ -322,8 +341,8 @@ func (x *Extra) earlierFiles() []task.File {
 	return filesOf(x.Earlier.Files)
 }
 
-// useOfEarlier returns why machines keep earlierFiles, given the use of the last checkpoint. A spare copy must not take the room that the
-// next save needs.
+// useOfEarlier returns the FileUse of the earlier checkpoint's files, given ofLast, the use of the latest checkpoint's files. Unless the shard is
+// falling back, machines may evict them, because a spare copy must not take the room that the next save needs.
 func (x *Extra) useOfEarlier(ofLast FileUse) FileUse {
 	if x.isFallingBack() {
 		return ofLast
@@ -331,7 +350,7 @@ func (x *Extra) useOfEarlier(ofLast FileUse) FileUse {
 	return min(ofLast, UseDelivered)
 }
 
-// weight returns the approximate bytes that the checkpoint uses. It may be nil.
+// weight returns the approximate bytes that the checkpoint uses, or 0 if c is nil.
 func (c *EarlierCheckpoint) weight() int64 {
 	if c == nil {
 		return 0
@@ -339,11 +358,15 @@ func (c *EarlierCheckpoint) weight() int64 {
 	return int64(len(c.Data)+len(c.Output)+len(c.Unsaved.File)) + checkpointFilesWeight(c.Files)
 }
 
+// storesEarlierCheckpoint reports whether the shard needs task.EarlierCheckpoints.
 func (sh *Shard) storesEarlierCheckpoint() bool { return sh.extra().Earlier != nil }
 
-// This file marks the files of a checkpoint that their task has deleted at a stop. The worker that restores them decides whether to warn.
+// Revived files.
+//
+// A task may delete a half-written file when it is told to stop, but its checkpoint brings that file back. The ledger marks such files as
+// revived. The worker that restores them decides whether to warn.
 
-// markDeletedFiles marks the files in both checkpoints from which the shard may resume.
+// markDeletedFiles marks the unfinished files that the task has deleted at a stop as revived, in both the latest and the earlier checkpoint.
 func (e shardEdit) markDeletedFiles(deleted []task.DeletedFile) {
 	if len(deleted) == 0 || e.sh.Checkpoint() == nil {
 		return
@@ -357,7 +380,8 @@ func (e shardEdit) markDeletedFiles(deleted []task.DeletedFile) {
 	})
 }
 
-// withRevived returns a copy of set, which may be nil, whose Revived also has those of the deleted files that it would restore unfinished.
+// withRevived returns a copy of set whose Revived also lists the deleted files that set would restore unfinished, because they were open at the
+// save or have grown since. It returns nil if set is nil.
 func withRevived(set *task.CheckpointFiles, deleted []task.DeletedFile) *task.CheckpointFiles {
 	if set == nil {
 		return nil
@@ -402,11 +426,15 @@ func needsRevivedFiles(set *task.CheckpointFiles) bool {
 	return set != nil && len(set.Open)+len(set.Revived) > 0
 }
 
+// storesRevivedFiles reports whether the shard's checkpoint needs task.RevivedFiles.
 func (sh *Shard) storesRevivedFiles() bool { return needsRevivedFiles(sh.CheckpointFiles()) }
 
-// This file warns of work that a task believes its checkpoint has saved, although its next attempt would not get it.
+// Unsaved work.
+//
+// These warnings are about work that a task believes its checkpoint has saved, although its next attempt would not get it.
 
-// noteResume records that an attempt starts from a checkpoint that has left something behind.
+// noteResume is called before a shard is granted. If the shard's checkpoint lacks something that the task had written (Extra.Unsaved), it records
+// that an attempt resumes without it, and warns.
 func (e shardEdit) noteResume() {
 	if e.sh.extra().Unsaved.Kind == 0 || e.j.AcceptsUnsaved(e.i) {
 		return
@@ -423,12 +451,13 @@ func (j *Job) AcceptsUnsaved(stage int) bool {
 
 // UnsavedShards describes the shards of a stage that WarnUnsaved is about.
 type UnsavedShards struct {
-	task.Unsaved      // of the first of them
-	First, Count int  // Count is 0 if a retry has started them all from the beginning
-	Resumed      bool // they have resumed; the shards that only could lose something are then left out
+	task.Unsaved      // what the checkpoint of shard First lacks
+	First, Count int  // the lowest shard number, and how many; Count is 0 if a retry has started them all from the beginning
+	Resumed      bool // the shards have resumed without it; shards that are only at risk are then not counted
 }
 
-// UnsavedShards returns the shards of a stage whose checkpoints have left something behind.
+// UnsavedShards summarizes the shards of a stage whose checkpoints lack something that their tasks had written. It describes the shards that have
+// already resumed if there are any, and otherwise the shards at risk.
 func (j *Job) UnsavedShards(stage int) UnsavedShards {
 	var endangered, resumed UnsavedShards
 	st := &j.Stages[stage]
@@ -447,7 +476,8 @@ func (j *Job) UnsavedShards(stage int) UnsavedShards {
 	return endangered
 }
 
-// IsEarly reports whether a warning is about a loss that has not happened yet, or that grows while the job goes on.
+// IsEarly reports whether a warning is about a loss that has not happened yet or that grows while the job runs, so that the user can still act on
+// it.
 func (j *Job) IsEarly(w Warning) bool {
 	switch w.Kind {
 	case WarnCheckpointFile, WarnDroppedFile, WarnReplacedOutput, WarnHalfWritten, WarnNoMatch, WarnSaveFailed:
@@ -458,8 +488,8 @@ func (j *Job) IsEarly(w Warning) bool {
 	return false
 }
 
-// NoteCheckpointFile records that a task has written into the file LANJOBS_CHECKPOINT, which saves nothing. It requires a valid lease. The
-// next checkpoint of the stage takes the warning back, because a script may use that file as its own note.
+// NoteCheckpointFile is the command that warns that a task has written into the file LANJOBS_CHECKPOINT, which saves nothing. It requires a valid
+// lease. The next checkpoint of the stage removes the warning, because a script may use that file as its own note.
 type NoteCheckpointFile struct {
 	Ref   task.ShardRef
 	Fence task.Fence
@@ -468,6 +498,7 @@ type NoteCheckpointFile struct {
 // Needs returns task.Checkpointing.
 func (*NoteCheckpointFile) Needs() task.Feature { return task.Checkpointing }
 
+// apply adds the warning, unless the shard has a checkpoint.
 func (c *NoteCheckpointFile) apply(s *State) Result {
 	e, problem := s.editWithFence(c.Ref, c.Fence, "note about the checkpoint file")
 	if problem == nil && e.sh.Checkpoint() == nil {
@@ -476,7 +507,9 @@ func (c *NoteCheckpointFile) apply(s *State) Result {
 	return Result{Err: problem}
 }
 
-// This file warns of tasks whose checkpoint_files are not saved. The next checkpoint of the stage takes these warnings back.
+// Automatic saves that do not happen.
+//
+// These warnings are about tasks whose checkpoint_files are not saved. The next checkpoint of the stage removes them.
 
 // These values of WarningKind need task.AutoSaving. The Name of the last three is the Detail of a task.Obstacle.
 const (
@@ -497,10 +530,12 @@ var warningOfObstacle = map[task.ObstacleKind]WarningKind{
 // IsAboutSaving reports whether a warning says that checkpoint_files are not saved.
 func (w Warning) IsAboutSaving() bool { return slices.Contains(savingWarnings, w.Kind) }
 
+// storesSavingWarnings reports whether the job has a warning that needs task.AutoSaving.
 func (j *Job) storesSavingWarnings() bool {
 	return slices.ContainsFunc(j.Warnings, Warning.IsAboutSaving)
 }
 
+// dropSavingWarnings removes the stage's warnings that checkpoint_files are not saved.
 func (e stageEdit) dropSavingWarnings() {
 	for _, kind := range savingWarnings {
 		e.dropWarning(kind)
@@ -523,7 +558,7 @@ func (e shardEdit) noteNothingSaved() {
 	}
 }
 
-// NoteObstacle records why checkpoint_every does not save a task's state. It requires a valid lease.
+// NoteObstacle is the command that adds a warning about why checkpoint_every cannot save a task's state. It requires a valid lease.
 type NoteObstacle struct {
 	Ref      task.ShardRef
 	Fence    task.Fence
@@ -533,7 +568,7 @@ type NoteObstacle struct {
 // Needs returns task.AutoSaving.
 func (*NoteObstacle) Needs() task.Feature { return task.AutoSaving }
 
-// maxObstacleDetail bounds the Name of such a warning, which the weight of a job leaves out.
+// maxObstacleDetail bounds Warning.Name for an obstacle, because warnings do not count toward the weight of a job.
 const maxObstacleDetail = 300
 
 func (c *NoteObstacle) apply(s *State) Result {

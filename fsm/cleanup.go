@@ -8,7 +8,7 @@ import (
 
 // This file has the rules for cleanup stages: when they open, what a cancel does to them, and what a retry repeats after them.
 
-// orderlyCleanup is the feature that a stage waits for its indirect needs too, and that a first cancel drops no cleanup.
+// orderlyCleanup is the feature that a stage also waits for its indirect dependencies, and that a first cancel never skips a cleanup stage.
 var orderlyCleanup = task.Feature{Level: 8}
 
 // IsCleanup reports whether a stage is a cleanup stage, which runs even after its job is cancelled or times out. Such a stage depends on other
@@ -17,13 +17,13 @@ func (j *Job) IsCleanup(stage int) bool {
 	return j.Spec.Stages[stage].When != task.WhenSuccess && len(j.Spec.needs[stage]) > 0
 }
 
-// hasUnfinishedNeed reports whether a stage that this one names in its needs has not ended.
+// hasUnfinishedNeed reports whether a direct dependency of the stage has not ended.
 func (j *Job) hasUnfinishedNeed(stage int) bool {
 	return slices.ContainsFunc(j.Spec.needs[stage], func(need int) bool { return !j.Stages[need].State.Done() })
 }
 
-// Awaited returns the unfinished stages that a stage needs, directly or through stages that have ended. A cancel ends a waiting stage at
-// once, while the stage before it may run for a long time yet.
+// Awaited returns the indexes of the unfinished stages that a stage depends on, directly or through stages that have ended. The indirect ones
+// matter because a cancel ends a waiting stage at once, while the stage before it may run for a long time yet.
 func (j *Job) Awaited(stage int) (awaited []int) {
 	needed := make([]bool, stage)
 	for i := stage; i >= 0; i-- {
@@ -42,7 +42,7 @@ func (j *Job) Awaited(stage int) (awaited []int) {
 	return awaited
 }
 
-// mustWait reports whether a waiting stage cannot be opened or skipped yet.
+// mustWait reports whether a waiting stage still has an unfinished dependency, so that it can be neither opened nor skipped yet.
 func (e stageEdit) mustWait() bool {
 	if e.j.hasUnfinishedNeed(e.i) {
 		return true
@@ -50,8 +50,8 @@ func (e stageEdit) mustWait() bool {
 	return len(e.j.Awaited(e.i)) > 0 && e.s.Nodes.allHave(orderlyCleanup)
 }
 
-// waitsForIndirectNeed reports whether a stage waits although its direct needs have ended. A version without orderlyCleanup would refuse such
-// a snapshot as damaged.
+// waitsForIndirectNeed reports whether a stage of a cancelled job waits although its direct dependencies have ended. A version without
+// orderlyCleanup would refuse such a snapshot as damaged.
 func (j *Job) waitsForIndirectNeed() bool {
 	for i := range min(len(j.Stages), len(j.Spec.needs)) {
 		if j.Cancelling && j.Stages[i].State == task.StageWaiting && !j.hasUnfinishedNeed(i) {
@@ -61,7 +61,7 @@ func (j *Job) waitsForIndirectNeed() bool {
 	return false
 }
 
-// sparesCleanup reports whether the cleanup stages go on when the job is first cancelled, is replaced or expires.
+// sparesCleanup reports whether the job's cleanup stages should still run when the job is first cancelled, is replaced or expires.
 func (e jobEdit) sparesCleanup() bool {
 	j := e.j
 	switch {
@@ -94,7 +94,8 @@ func (j *Job) SparesStage(stage int) bool {
 	return j.Closing && j.IsCleanup(stage) && !j.Stages[stage].State.Done()
 }
 
-// hasCleanedUp reports whether a cleanup stage may have undone something. A failed attempt counts, because it may have got halfway.
+// hasCleanedUp reports whether a stage is a cleanup stage that has had an attempt, and so may have undone something. A failed attempt counts,
+// because it may have got halfway.
 func (j *Job) hasCleanedUp(stage int) bool {
 	st := &j.Stages[stage]
 	if !j.IsCleanup(stage) || st.State == task.StageWaiting {
@@ -108,8 +109,8 @@ func (j *Job) hasCleanedUp(stage int) bool {
 	return false
 }
 
-// addPreparations adds to a retry the stages that its cleanups have undone, and reports whether any was missing. spec is the one with
-// which the job goes on, so an update may add undoes.
+// addPreparations extends the plan of a retry: if a cleanup stage has run and will run again, the stages that its `undoes` names must run again
+// completely. It reports whether the plan has changed. spec is the job's spec after the retry, so an update may add undoes.
 func addPreparations(j *Job, spec *Spec, plan []retryExtent) (added bool) {
 	for i := range j.Stages {
 		undone := spec.Stages[i].Undoes

@@ -9,19 +9,21 @@ import (
 	"lanjobs/task"
 )
 
-// shardSizes says how large the shards of a stage are. It is derived from the spec and from earlier stages. Only the leader's estimates and
-// the order of its grants depend on it, so it changes no result of Apply.
+// This file computes how large the shards of a stage are, so that the leader can start large shards first and estimate run times.
+
+// shardSizes caches how large the shards of a stage are. It is derived from the spec and from earlier stages. Only the leader's estimates and the
+// order of its grants depend on it, so it changes no result of Apply.
 type shardSizes struct {
-	weights []int   // of each shard, or nil
-	before  []int64 // for each item, the bytes of the files of the items before it, and then the total; nil if items have no files
-	shared  int64   // the bytes of the files that each shard gets
-	order   *ready.Order
+	weights []int        // the weight that the user has given each shard, or nil
+	before  []int64      // prefix sums: before[i] is the bytes of the files of all items before item i; nil if items have no files
+	shared  int64        // the bytes of the files that each shard gets
+	order   *ready.Order // the order in which shards are granted; nil means by shard number
 }
 
-// sizeStep is the least difference in bytes for which a larger file goes first. So a list of tiny files keeps its order.
+// sizeStep is the granularity in bytes with which files are sorted by size, so that a list of tiny files keeps its order.
 const sizeStep = 4096
 
-// computeSizes sets the sizes of a stage that has its shards. Most stages need none.
+// computeSizes rebuilds the cached shardSizes of a stage whose shards exist. It sets nil for a stage without weights and file transfers.
 func (j *Job) computeSizes(stage int) {
 	spec := &j.Spec.Stages[stage]
 	if len(spec.Weights) == 0 && spec.WeightColumn == "" && !j.Spec.Travels(spec) {
@@ -48,7 +50,7 @@ func (j *Job) computeSizes(stage int) {
 	j.Stages[stage].sizes = z
 }
 
-// weightIn returns the weight in a column of a row, or 0 if there is none.
+// weightIn parses the integer in the given column of a table row. It returns 0 if the cell is missing or not a number.
 func weightIn(row string, column int) (weight int) {
 	if cells := task.SplitRow(row); column < len(cells) {
 		weight, _ = strconv.Atoi(strings.TrimSpace(cells[column]))
@@ -56,7 +58,7 @@ func weightIn(row string, column int) (weight int) {
 	return weight
 }
 
-// itemSizes returns the bytes of the files of each item of a stage, or nil if they have none.
+// itemSizes returns the total bytes of the input files of each item of a stage, or nil if the items have no files.
 func (j *Job) itemSizes(stage int) []int64 {
 	sizes := j.Spec.Stages[stage].OwnFiles.Sizes()
 	for i, f := range j.itemFiles(stage) {
@@ -68,7 +70,8 @@ func (j *Job) itemSizes(stage int) []int64 {
 	return sizes
 }
 
-// itemFiles returns the file of each item of a stage, or nil if they have none.
+// itemFiles returns the input file of each item of a stage, from the spec or from the results of an earlier stage. It returns nil if the items
+// have no files.
 func (j *Job) itemFiles(stage int) []task.File {
 	spec := &j.Spec.Stages[stage]
 	from := j.Spec.Stage(spec.ItemsFrom())
@@ -82,6 +85,7 @@ func (j *Job) itemFiles(stage int) []task.File {
 	})
 }
 
+// sizeInfo returns the stage's cached sizes, or an empty value. It never returns nil.
 func (st *Stage) sizeInfo() *shardSizes {
 	if st.sizes == nil {
 		return &noSizes
@@ -94,13 +98,13 @@ var noSizes shardSizes
 // Weighted reports whether the user has given the stage's shards weights.
 func (st *Stage) Weighted() bool { return len(st.sizeInfo().weights) > 0 }
 
-// Sorted reports whether NextToGrant has another order than that of the shards' numbers.
+// Sorted reports whether NextToGrant returns the shards by weight or file size, and not by number.
 func (st *Stage) Sorted() bool { return st.sizeInfo().order != nil }
 
 // SharedBytes returns the size of the input files that each shard of the stage gets.
 func (st *Stage) SharedBytes() int64 { return st.sizeInfo().shared }
 
-// OwnBytes returns the size of the input files that only one shard gets.
+// OwnBytes returns the size of the input files that belong to a shard's own items, without the files that every shard gets.
 func (j *Job) OwnBytes(stage, shard int) int64 {
 	before := j.Stages[stage].sizeInfo().before
 	r, ranged := j.RangeOf(stage, shard)
@@ -113,8 +117,8 @@ func (j *Job) OwnBytes(stage, shard int) int64 {
 	return before[r.End] - before[r.Start]
 }
 
-// SizeOf returns how large a shard is beside the others of its stage: its weight, or else the bytes of its files, or else the length of
-// its range. It is at least 1.
+// SizeOf returns the size of a shard relative to the others of its stage: its weight, or else the bytes of its files, or else the length of its
+// range. It is at least 1.
 func (j *Job) SizeOf(stage, shard int) int64 {
 	z := j.Stages[stage].sizeInfo()
 	r, _ := j.RangeOf(stage, shard)

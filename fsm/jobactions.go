@@ -6,10 +6,13 @@ import (
 	"lanjobs/task"
 )
 
-// requestLog remembers the latest user requests about queues and schedules, oldest first, so that a repeated request is not executed twice. Each
-// job remembers its own requests.
+// This file has the small commands about a job, SetJob and ExpireJob, and the deduplication of users' requests by their ids.
+
+// requestLog remembers the ids of the latest user requests about queues and schedules, oldest first, so that a repeated request is not executed
+// twice. Each job remembers its own requests.
 type requestLog []loggedRequest
 
+// loggedRequest is an entry of a requestLog.
 type loggedRequest struct {
 	Request task.RequestID
 	Job     task.JobID
@@ -19,25 +22,27 @@ type loggedRequest struct {
 // maxLoggedRequests limits how many request ids are remembered to detect duplicates.
 const maxLoggedRequests = 1000
 
-func (as requestLog) find(r task.RequestID, uptime task.Millis) (loggedRequest, bool) {
-	if i := slices.IndexFunc(as, func(a loggedRequest) bool { return a.Request == r && a.Until > uptime }); i >= 0 {
-		return as[i], true
+// find returns the entry with request id r, and reports whether one exists that has not expired.
+func (log requestLog) find(r task.RequestID, uptime task.Millis) (loggedRequest, bool) {
+	if i := slices.IndexFunc(log, func(a loggedRequest) bool { return a.Request == r && a.Until > uptime }); i >= 0 {
+		return log[i], true
 	}
 	return loggedRequest{}, false
 }
 
-// add remembers a request id. It never overwrites an element, because a snapshot may share the list.
-func (as *requestLog) add(r task.RequestID, job task.JobID, uptime task.Millis) {
-	for len(*as) > 0 && ((*as)[0].Until <= uptime || len(*as) >= maxLoggedRequests) {
-		*as = (*as)[1:]
+// add remembers a request id for requestWindow, and evicts expired entries and the oldest above the limit. It never overwrites an element,
+// because a snapshot may share the list.
+func (log *requestLog) add(r task.RequestID, job task.JobID, uptime task.Millis) {
+	for len(*log) > 0 && ((*log)[0].Until <= uptime || len(*log) >= maxLoggedRequests) {
+		*log = (*log)[1:]
 	}
 	if r != "" {
-		*as = append(*as, loggedRequest{r, job, uptime + requestWindow})
+		*log = append(*log, loggedRequest{r, job, uptime + requestWindow})
 	}
 }
 
-// jobForRequest returns the job that a user's request names. For an unknown job, or an invalid or duplicate request, it returns a
-// Result instead.
+// jobForRequest returns the job that a user's request names. For an unknown job, or an invalid or duplicate request, it instead returns done, the
+// Result with which the command must answer.
 func (s *State) jobForRequest(id task.JobID, request task.RequestID) (j *Job, done *Result) {
 	j = s.Jobs.Get(id)
 	if j == nil {
@@ -86,7 +91,8 @@ const (
 	JobSeen     JobAction = "seen"    // marks a failure as known to the user, so that it raises no alert
 )
 
-// SetJob pauses, resumes or reprioritises an unfinished job. Running attempts continue.
+// SetJob is the command that pauses, resumes or reprioritises an unfinished job, or marks a finished job as fetched or seen. Running attempts
+// continue.
 type SetJob struct {
 	Job       task.JobID
 	Action    JobAction
@@ -158,7 +164,8 @@ func (c *SetJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// ExpireJob ends a job whose start_within or deadline has passed; other jobs are unchanged.
+// ExpireJob is the command that cancels a job whose start_within or deadline has passed, or stops its cleanup stages after cleanupTime. It is
+// refused before that time.
 type ExpireJob struct {
 	Job task.JobID
 	// SetupOf, if set, names a stage whose setup script works on no machine. The command then ends that stage instead.

@@ -7,6 +7,9 @@ import (
 	"lanjobs/task"
 )
 
+// This file splits the range of a shard in two, so that an idle machine can take over part of a running shard (work stealing). Batches use the
+// same functions to split off items.
+
 // Cursor is the command that records a task's progress through its range of numbers. The Cursor field is the first number that the task has not
 // started. Result.Range returns the shard's current range, which is shorter if the shard was split.
 type Cursor struct {
@@ -76,7 +79,8 @@ func (e shardEdit) splitRemaining() task.ShardRange {
 	return r
 }
 
-// reserveForSplit returns an editor that stays valid while the shard is divided twice. Without the reserve, adding a shard may move the records.
+// reserveForSplit reserves capacity for two more shards, and returns an editor that replaces e and stays valid through two splits. Without the
+// reserve, adding a shard may reallocate the records.
 func (e shardEdit) reserveForSplit() shardEdit {
 	if e.j.Span(e.i) != nil {
 		e.st.shards.Reserve(2)
@@ -84,7 +88,8 @@ func (e shardEdit) reserveForSplit() shardEdit {
 	return e.shard(e.k)
 }
 
-// splitOffTail moves the shard's range from a position on into a new pending shard, and reports whether it did.
+// splitOffTail moves the part of the shard's range that starts at from into a new shard that is ready to run, and reports whether it did. It does
+// nothing if that part is empty, the job or stage is stopping, or maySplit is false.
 func (e shardEdit) splitOffTail(from int64) bool {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	if from >= r.End || e.j.Stops(e.i) || e.st.Stopping || !e.maySplit() {
@@ -95,12 +100,14 @@ func (e shardEdit) splitOffTail(from int64) bool {
 	return true
 }
 
-// maySplit reports whether the stage may get another shard. A deduplication key covers the whole range of its shard.
+// maySplit reports whether a shard of the stage may be split: the limits must allow another shard, and the stage must have no shard_key, because
+// a deduplication key covers the whole range of its shard.
 func (e stageEdit) maySplit() bool {
 	return e.spec.ShardKey == "" && e.j.shardCount() < task.MaxShards && e.s.Jobs.shards < maxTotalShards && e.s.checkSpace(2*rangeWeight) == nil
 }
 
-// splitRange cuts the shard's range in two. It returns the new shard, which is pending but not ready. e must come from withRoom.
+// splitRange shrinks the shard's range to keep, and creates a new shard with the range give. It returns an editor for the new shard, which is
+// pending but not enqueued. e must come from reserveForSplit.
 func (e shardEdit) splitRange(keep, give task.ShardRange) shardEdit {
 	part := e.st.Len()
 	e.st.shards.Push(Shard{})
@@ -118,8 +125,8 @@ func (e shardEdit) splitRange(keep, give task.ShardRange) shardEdit {
 // rangeWeight is the number of bytes counted for a split shard's range.
 const rangeWeight = 16
 
-// SplitShard requests that a running shard's range of numbers be split when its task next reports progress. A task that takes
-// its items one by one need not be waited for.
+// SplitShard is the command that asks for a running shard's range to be split when its task next reports progress. The shard of a task that takes
+// its items one by one is split at once.
 type SplitShard struct {
 	Ref   task.ShardRef
 	Fence task.Fence

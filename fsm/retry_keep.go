@@ -6,7 +6,8 @@ import (
 	"lanjobs/task"
 )
 
-// This file decides which stages a retry with KeepFinished spares. kept.go has what happens to their shards.
+// This file implements RetryJob.KeepFinished. The retry sets the shards of a shards.from stage aside. When the stage has its new list of items,
+// the shards whose items are unchanged are restored, and need not run again.
 
 // Obstacle is why a stage runs again completely, even with KeepFinished.
 type Obstacle uint8
@@ -16,12 +17,12 @@ const (
 	NoObstacle    Obstacle = iota
 	HasOwnShards           // the stage has no shards.from
 	IsSelected             // the retry asks for all of the stage
-	IsCleanup              // it must follow the retried work
-	IsPreparation          // a cleanup undoes it
+	IsCleanup              // the stage is a cleanup, which must follow the retried work
+	IsPreparation          // a cleanup undoes the stage
 	TakesNewFiles          // each of its shards gets all results of a stage that runs again
 )
 
-// obstacle returns why a stage of a retry cannot keep its finished shards. spec is the one with which the job goes on.
+// obstacle returns why a stage cannot keep its finished shards in a retry, or NoObstacle. spec is the job's spec after the retry.
 func (c *RetryJob) obstacle(j *Job, spec *Spec, plan []retryExtent, stage int) Obstacle {
 	st := &spec.Stages[stage]
 	undoesIt := func(other task.StageSpec) bool { return slices.Contains(other.Undoes, st.Name) }
@@ -47,15 +48,16 @@ func discardsShards(st *Stage, extent retryExtent) bool {
 	return extent == retryStage || extent == retryShards && len(st.Kept) > 0
 }
 
-// keepPlan is what a retry needs to know of a stage whose finished shards it keeps.
+// keepPlan is what a retry needs to know about a stage whose finished shards it keeps.
 type keepPlan struct {
-	inputs []string // of the stage's items, taken before the retry discards results of the earlier stage
+	inputs []string // the itemFingerprints of the stage, taken before the retry discards results of the earlier stage
 }
 
-// planKeeping returns an entry for each stage, which is nil if the retry does not keep its shards.
+// planKeeping returns a keepPlan for each stage whose shards the retry keeps, and nil for the other stages. It returns an error if the ledger has
+// no room for the fingerprints.
 func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent) ([]*keepPlan, *task.Problem) {
 	keepings := make([]*keepPlan, len(j.Stages))
-	var checksums int64 // their bytes
+	var checksums int64 // the bytes that the fingerprints add to the items
 	for i := range j.Stages {
 		st := &j.Stages[i]
 		if !c.KeepFinished || !discardsShards(st, plan[i]) || c.obstacle(j, spec, plan, i) != NoObstacle {
@@ -69,7 +71,8 @@ func (c *RetryJob) planKeeping(s *State, j *Job, spec *Spec, plan []retryExtent)
 	return keepings, s.checkSpace(checksums)
 }
 
-// keepShards sets the shards of a stage aside. Those that were chosen or have not succeeded will run again.
+// keepShards sets the shards of a stage aside until the stage has its new list. It first resets the shards that are selected or have not
+// succeeded, so that those run again. inputs are the itemFingerprints from before the retry.
 func (c *RetryJob) keepShards(e stageEdit, inputs []string, chosen []int) {
 	if len(e.st.Kept) > 0 { // an earlier retry has set them aside
 		if c.FromStart {
@@ -86,17 +89,19 @@ func (c *RetryJob) keepShards(e stageEdit, inputs []string, chosen []int) {
 	e.setAside(inputs)
 }
 
-// This file sets the shards of a shards.from stage aside during a retry, and gives them back when the stage has its new list. In between the
-// stage has no shards, so nobody fetches or reads a result whose item may still change.
+// Setting shards aside and restoring them.
+//
+// In between, the stage has no shards, so nobody fetches or reads a result whose item may still change.
 
-// KeptShard is a shard that waits for the new list of its stage. It has succeeded or is pending.
+// KeptShard is a shard that a retry has set aside until its stage has a new list of items. It has succeeded or is pending.
 type KeptShard struct {
-	Number int
-	Inputs []string // one for each of its items; see inputsOf
+	Number int      // the shard's number before the retry
+	Inputs []string // the fingerprint of each of its items; see itemFingerprints
 	Shard  Shard
 }
 
-// itemFingerprints returns what must stay the same of each item of a stage: its text, and its checksum if it is a result of the earlier stage.
+// itemFingerprints returns, for each item, a string that changes if the item does: its text, preceded by its checksum if the item is a result
+// file of the earlier stage.
 func (j *Job) itemFingerprints(stage int, items []string) []string {
 	from := j.Spec.Stage(j.Spec.Stages[stage].ItemsFrom())
 	if from < 0 {
@@ -109,7 +114,8 @@ func (j *Job) itemFingerprints(stage int, items []string) []string {
 	})
 }
 
-// setAside turns the stage's shards into kept shards. inputs are those of its items before the retry.
+// setAside moves all shards of the stage into Stage.Kept, which leaves the stage without shards. inputs are the itemFingerprints from before the
+// retry.
 func (e stageEdit) setAside(inputs []string) {
 	kept := make([]KeptShard, 0, e.st.Len())
 	for _, k := range e.j.InOrder(e.i) {
@@ -124,11 +130,13 @@ func (e stageEdit) setAside(inputs []string) {
 	e.setKept(kept)
 }
 
+// setKept replaces the stage's kept shards, and updates the memory accounting.
 func (e stageEdit) setKept(kept []KeptShard) {
 	e.addWeight(keptWeight(kept) - keptWeight(e.st.Kept))
 	e.st.Kept = kept
 }
 
+// keptWeight returns the approximate bytes that the kept shards use.
 func keptWeight(kept []KeptShard) (n int64) {
 	for i := range kept {
 		n += shardSize
@@ -157,10 +165,11 @@ func (e stageEdit) dropKeptCheckpoints() {
 type listPart struct {
 	items  task.ShardRange
 	kept   *KeptShard // nil for a new shard
-	number int
+	number int        // the number of the shard in the new stage
 }
 
-// partitionList divides a stage's new list among its kept shards and new ones. The parts are in the order of the list.
+// partitionList divides a stage's new list of items into shards. Unchanged items go to their kept shards, and the rest to new shards of the
+// stage's batch size. The parts are numbered, and are in the order of the list.
 func (j *Job) partitionList(stage int, items []string) (parts []listPart) {
 	size, next := int64(max(j.Spec.Stages[stage].Size, 1)), int64(0)
 	addNewUpTo := func(end int64) {
@@ -182,8 +191,8 @@ func (j *Job) partitionList(stage int, items []string) (parts []listPart) {
 // The others run again. It changes what Apply does, so it is fixed.
 const maxMatchCandidates = 16
 
-// findUnchanged returns the kept shards whose inputs the new list has. Those of a batch must still follow each other, or the outputs of the
-// stage could not be in the order of its list.
+// findUnchanged matches kept shards greedily against inputs, the fingerprints of the new list, and returns a part for each match, in list order.
+// The items of a batch must still be consecutive, or the outputs of the stage could not be in the order of its list.
 func findUnchanged(kept []KeptShard, inputs []string) (parts []listPart) {
 	byFirstInput := map[string][]*KeptShard{}
 	for i := range kept {
@@ -213,8 +222,8 @@ func findUnchanged(kept []KeptShard, inputs []string) (parts []listPart) {
 	})
 }
 
-// numberParts gives each kept shard its old number, because its results may be named after it. New shards take the free numbers, and so
-// does a kept shard if the stage has become too short for its number.
+// numberParts assigns a shard number to each part. A kept shard gets its old number, because its results may be named after it. New shards take
+// the free numbers, and so does a kept shard if the stage has become too short for its number.
 func numberParts(parts []listPart) {
 	keepsNumber := func(part listPart) bool { return part.kept != nil && part.kept.Number < len(parts) }
 	taken := make([]bool, len(parts))
@@ -237,7 +246,7 @@ func numberParts(parts []listPart) {
 	}
 }
 
-// reorderItems puts the items of a stage without batches in the order of its shards, and records their places in the list.
+// reorderItems permutes the items of a stage without batches so that shard k has Items[k], and records their original list positions in Places.
 func (st *Stage) reorderItems(parts []listPart) {
 	list := st.Items
 	excuses := slices.Clone(st.Excuses)
@@ -254,9 +263,10 @@ func (st *Stage) reorderItems(parts []listPart) {
 	}
 }
 
-// restoreKept fills the stage's new, pending shards with the kept ones, and forgets the kept shards that have no part.
+// restoreKept copies the kept shards of parts over the stage's new pending shards, and gives each batch its range. Kept shards without a part are
+// discarded.
 func (e stageEdit) restoreKept(parts []listPart) {
-	numbers := map[int]int{} // the new ones by the old
+	numbers := map[int]int{} // from old shard number to new
 	for _, part := range parts {
 		if part.kept != nil {
 			numbers[part.kept.Number] = part.number
@@ -274,7 +284,8 @@ func (e stageEdit) restoreKept(parts []listPart) {
 	e.setKept(nil)
 }
 
-// restore replaces a new shard by a kept one.
+// restore overwrites a new shard with a kept one, and records its deduplication key again if it had succeeded. numbers maps old shard numbers to
+// new ones.
 func (e shardEdit) restore(kept Shard, numbers map[int]int) {
 	e.addToCounts(-1)
 	*e.sh = kept

@@ -6,7 +6,10 @@ import (
 	"lanjobs/task"
 )
 
-// Setup records how the setup script of a stage has fared on one machine. Pulling an image and starting its container count as part of that script.
+// This file tracks on which machines the setup script of a stage works. A machine on which it fails gets a backoff, and a stage ends if its
+// script works nowhere.
+
+// Setup records the results of a stage's setup script on one machine. Pulling an image and starting its container count as part of that script.
 type Setup struct {
 	Node    task.NodeID
 	Fails   int          // how often in a row the script has failed; 0 means that it works, as far as is known
@@ -15,13 +18,14 @@ type Setup struct {
 	Outcome task.Outcome // of the script's last failed run
 }
 
-// SetupCooldown is how long a machine that has used up its tries of a setup script is left out, while the script works on others.
+// SetupCooldown is how long a machine gets no shard of a stage after it has used up its tries of the setup script, while the script works on
+// others.
 const SetupCooldown = 10 * task.Minute
 
-// Spent reports whether the script has failed on the machine as often as a shard may fail.
+// Spent reports whether the machine has used up its tries: the script has failed there retry.attempts times in a row.
 func (s *Setup) Spent(spec *task.StageSpec) bool { return s.Fails >= spec.Retry.Attempts }
 
-// SetupOn returns how the stage's setup script has fared on a machine, or nil if that is not known yet.
+// SetupOn returns the record of the stage's setup script on a machine, or nil if there is none yet.
 func (st *Stage) SetupOn(node task.NodeID) *Setup {
 	if i := slices.IndexFunc(st.Setups, func(s Setup) bool { return s.Node == node }); i >= 0 {
 		return &st.Setups[i]
@@ -49,34 +53,35 @@ func (j *Job) EndedBySetup(stage int) bool {
 	return unsuccessful && cutShort && j.SetupHopeless(stage)
 }
 
-// noteSetup records what the end of an attempt says about the setup script on its machine.
+// noteSetup updates the Setup record of the attempt's machine from the attempt's outcome. A failed script counts a failure and starts a backoff.
+// A task that has run shows that the script works.
 func (e shardEdit) noteSetup(o task.Outcome) {
 	if !e.spec.SetsUp() {
 		return
 	}
-	now := Setup{Node: e.node().Info.ID}
-	switch old := e.st.SetupOn(now.Node); {
+	latest := Setup{Node: e.node().Info.ID}
+	switch old := e.st.SetupOn(latest.Node); {
 	case old != nil && e.sh.Fence <= old.Known:
 		return
 	case o.End == task.EndSetupFailed:
-		now.Fails = 1
-		now.Known = e.s.Cluster.newestFence()
-		now.Outcome = o
+		latest.Fails = 1
+		latest.Known = e.s.Cluster.newestFence()
+		latest.Outcome = o
 		if old != nil {
-			now.Fails += old.Fails
+			latest.Fails += old.Fails
 		}
-		now.Due = e.s.Clock.Add(SetupCooldown)
-		if !now.Spent(e.spec) {
-			now.Due = e.s.Clock.Add(e.spec.Retry.Wait(now.Fails, uint64(e.sh.Fence)))
+		latest.Due = e.s.Clock.Add(SetupCooldown)
+		if !latest.Spent(e.spec) {
+			latest.Due = e.s.Clock.Add(e.spec.Retry.Wait(latest.Fails, uint64(e.sh.Fence)))
 		}
 		if e.s.weight() >= maxWeight {
-			now.Outcome.Tail = ""
+			latest.Outcome.Tail = ""
 		}
 	case o.End == task.EndLeaseExpired && old == nil: // its task may have been running, so the stage must wait for this machine
 	case o.End != task.EndExited && o.RunMillis == 0, old != nil && old.Fails == 0:
 		return
 	}
-	e.setSetups(append(without(e.st.Setups, func(s Setup) bool { return s.Node == now.Node }), now))
+	e.setSetups(append(without(e.st.Setups, func(s Setup) bool { return s.Node == latest.Node }), latest))
 }
 
 // pinnedToSpentSetup reports whether the only machine that may run the shard has used up its tries of the setup script.
@@ -85,11 +90,13 @@ func (e shardEdit) pinnedToSpentSetup() bool {
 	return s != nil && s.Spent(e.spec)
 }
 
+// setSetups replaces the stage's Setups, and updates the memory accounting.
 func (e stageEdit) setSetups(list []Setup) {
 	e.addWeight(setupsWeight(list) - setupsWeight(e.st.Setups))
 	e.st.Setups = list
 }
 
+// setupsWeight returns the approximate bytes that the records use.
 func setupsWeight(list []Setup) (n int64) {
 	for i := range list {
 		n += int64(len(list[i].Outcome.Message)+len(list[i].Outcome.Tail)) + 128
@@ -97,7 +104,8 @@ func setupsWeight(list []Setup) (n int64) {
 	return n
 }
 
-// endBySetup cancels the shards of a stage whose setup script works on no machine. The stage then fails.
+// endBySetup cancels the pending shards of a stage whose setup script works on no machine, which ends the stage. It refuses unless the stage is
+// open and SetupHopeless is true.
 func (s *State) endBySetup(j *Job, stage string) Result {
 	i := j.Spec.Stage(stage)
 	if i < 0 || j.Stages[i].State != task.StageOpen || !j.SetupHopeless(i) {

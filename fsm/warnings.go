@@ -8,12 +8,14 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// This file records what may have spoiled a job's work without making it fail.
+// This file records warnings: events that may have spoiled a job's work without making it fail. The warnings about checkpoints are in
+// checkpoints.go.
 
 // Warnings is the feature of Job.Warnings and RegisterNode.Rebooted.
 var Warnings = task.Feature{Level: 9}
 
-// Warning is something that has happened to a stage. A stage keeps the first of each kind, until a retry runs it again.
+// Warning is an event that may have spoiled the work of a stage. A stage keeps the first warning of each kind, until a retry runs the stage
+// again.
 type Warning struct {
 	Kind     WarningKind
 	Stage    int
@@ -50,6 +52,7 @@ const (
 	WarnReported WarningKind = "reported" // one of task.Report.Warnings, which is how to add a warning; level 13
 )
 
+// warn adds a warning to the stage, unless the stage already has one of that kind.
 func (e stageEdit) warn(w Warning) {
 	w.Stage = e.i
 	same := func(old Warning) bool {
@@ -60,10 +63,12 @@ func (e stageEdit) warn(w Warning) {
 	}
 }
 
+// dropWarnings removes all warnings of the stage.
 func (e stageEdit) dropWarnings() {
 	e.j.Warnings = without(e.j.Warnings, func(w Warning) bool { return w.Stage == e.i })
 }
 
+// dropWarning removes the stage's warnings of one kind.
 func (e stageEdit) dropWarning(kind WarningKind) {
 	isIt := func(w Warning) bool { return w.Kind == kind && w.Stage == e.i }
 	if slices.ContainsFunc(e.j.Warnings, isIt) {
@@ -71,7 +76,7 @@ func (e stageEdit) dropWarning(kind WarningKind) {
 	}
 }
 
-// maxProgramsLength bounds Warning.Programs, which the weight of a job leaves out.
+// maxProgramsLength bounds Warning.Programs, because warnings do not count toward the weight of a job.
 const maxProgramsLength = 100
 
 // noteKilled warns that the programs which a successful attempt left running were killed. It does so only if nobody is likely to read the
@@ -83,8 +88,8 @@ func (e shardEdit) noteKilled(programs string) {
 	}
 }
 
-// noteKilledLater reads a repeated report. A node kills the programs of a stage with leave_running if it does not learn in time that their
-// success was accepted.
+// noteKilledLater calls noteKilled for a duplicate report of an accepted success that now names killed programs. A node kills the programs of a
+// stage with leave_running if it does not learn in time that their success was accepted.
 func (s *State) noteKilledLater(ref task.ShardRef, r *task.Report) {
 	j := s.Jobs.Get(ref.Job)
 	sh := j.Shard(ref.Stage, ref.Shard)
@@ -93,7 +98,8 @@ func (s *State) noteKilledLater(ref task.ShardRef, r *task.Report) {
 	}
 }
 
-// noteReboot warns the jobs whose preparation a restart of a machine may have undone. For example, a boot starts a stopped service.
+// noteReboot adds WarnRebooted to each running job whose preparation the reboot of a node may have undone. A preparation is a stage that a
+// cleanup names in `undoes`. For example, it stops a service, which the boot starts again.
 func (s *State) noteReboot(node task.NodeID) {
 	var running []*Job
 	for j := range s.Jobs.Each {
@@ -101,15 +107,16 @@ func (s *State) noteReboot(node task.NodeID) {
 			running = append(running, j)
 		}
 	}
-	place := s.Nodes.at[node]
+	nodeIndex := s.Nodes.at[node]
 	for _, j := range running {
-		for _, preparation := range j.preparationsInUse(place) {
+		for _, preparation := range j.preparationsInUse(nodeIndex) {
 			s.edit(j.Seq).stage(preparation).warn(Warning{Kind: WarnRebooted, Node: node})
 		}
 	}
 }
 
-// preparationsInUse returns the preparations that a machine has made for work that may have gone on after its boot.
+// preparationsInUse returns the preparation stages that a rebooted node has run, and whose dependent work may have continued after the boot. node
+// is the node's index.
 func (j *Job) preparationsInUse(node int32) (stages []int) {
 	for cleanup := range j.Stages {
 		for _, name := range j.Spec.Stages[cleanup].Undoes {
@@ -122,8 +129,8 @@ func (j *Job) preparationsInUse(node int32) (stages []int) {
 	return stages
 }
 
-// hasPrepared reports whether a machine that has just booted has finished a shard of a stage. A shard that it still holds counts too: after a
-// boot, that can only be one whose report has yet to arrive.
+// hasPrepared reports whether a node that has just booted has finished a shard of the stage. A shard that the node still holds counts too: after
+// a boot, that can only be a shard whose report has yet to arrive.
 func (j *Job) hasPrepared(stage int, node int32) bool {
 	st := &j.Stages[stage]
 	for k := range st.Len() {
@@ -136,8 +143,9 @@ func (j *Job) hasPrepared(stage int, node int32) bool {
 	return false
 }
 
-// mayHaveWorkedSinceBoot reports whether the work before a cleanup may have gone on after the boot of a machine. Another machine can finish it
-// between that boot and the start of the node.
+// mayHaveWorkedSinceBoot reports whether the stages between a preparation and its cleanup may have run after the node booted. That is so if the
+// cleanup still waits, or if it is open and another machine has run some of that work, which it may have finished between the boot and the start
+// of the node.
 func (j *Job) mayHaveWorkedSinceBoot(preparation, cleanup int, node int32) bool {
 	state := j.Stages[cleanup].State
 	if state != task.StageOpen {
@@ -154,16 +162,19 @@ func (j *Job) mayHaveWorkedSinceBoot(preparation, cleanup int, node int32) bool 
 	return false
 }
 
-// This file stores the warnings of task.Report.Warnings. The ledger knows no kind but task.Survivors.
+// Warnings that workers report.
+//
+// The ledger stores task.Report.Warnings without interpreting them, except for the kind task.Survivors.
 
-// These bound the reported warnings of a stage, which the weight of a job leaves out. No release has as many kinds, or so long a one.
+// These bound the reported warnings of a stage, because warnings do not count toward the weight of a job. No release has as many kinds, or so
+// long a kind.
 const (
 	maxReportedKinds = 32
 	maxKindLength    = 32
 	maxReportedName  = task.MaxMessageLength
 )
 
-// noteReported keeps the warnings of an attempt, however it has ended.
+// noteReported stores the warnings that a worker has reported for an attempt, however the attempt has ended.
 func (e shardEdit) noteReported(warnings []task.Warning) {
 	for _, w := range warnings {
 		if w.Kind == task.Survivors && e.s.Nodes.allHave(task.NamedSurvivors) {
@@ -182,7 +193,8 @@ func (e shardEdit) noteReported(warnings []task.Warning) {
 	}
 }
 
-// noteSurvivors replaces what the job knows about the survivors on the attempt's machine. programs is "" if they have all ended.
+// noteSurvivors replaces the job's warning about survivors (programs of stopped tasks that could not be killed) on the attempt's machine. If
+// programs is "", they have all ended, and the warning is removed.
 func (e shardEdit) noteSurvivors(programs string) {
 	node := e.node().Info.ID
 	isOutdated := func(old Warning) bool { return old.Reported == task.Survivors && old.Node == node }
@@ -196,6 +208,7 @@ func (e shardEdit) noteSurvivors(programs string) {
 	e.j.Warnings = append(slices.Clip(e.j.Warnings), latest)
 }
 
+// countReported returns how many warnings of the kind WarnReported a stage has.
 func (j *Job) countReported(stage int) (count int) {
 	for _, w := range j.Warnings {
 		if w.Kind == WarnReported && w.Stage == stage {
@@ -210,7 +223,8 @@ func (j *Job) storesReported() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnReported || w.Reported != "" })
 }
 
-// AsReported returns a warning as its worker has found it, or false if the ledger itself has made it.
+// AsReported converts a warning back to the task.Warning that a worker has reported. It returns false for a warning that the ledger itself has
+// raised.
 func (w Warning) AsReported() (task.Warning, bool) {
 	switch w.Kind {
 	case WarnReported:
@@ -221,10 +235,13 @@ func (w Warning) AsReported() (task.Warning, bool) {
 	return task.Warning{}, false
 }
 
-// maxDroppedName bounds Warning.Name, which the weight of a job leaves out.
+// Files and outputs that are lost (task.Dropped).
+
+// maxDroppedName bounds Warning.Name, because warnings do not count toward the weight of a job.
 const maxDroppedName = 200
 
-// noteDropped warns of what a successful attempt has made in vain.
+// noteDropped warns of the files and outputs that a successful attempt has produced but that nobody gets (r.Dropped). A file that looks temporary
+// causes no warning.
 func (e shardEdit) noteDropped(r *task.Report) {
 	e.warnAboutName(WarnReplacedOutput, r.Dropped.Output)
 	if r.Dropped.File != "" && !e.isScratch(r.Dropped.File, r.Outputs) {
@@ -233,10 +250,11 @@ func (e shardEdit) noteDropped(r *task.Report) {
 	e.warnAboutName(WarnUnmounted, r.Dropped.Unmounted)
 }
 
-// noteRescued warns of an original that an attempt has moved into its container. A failure does not bring that file back.
+// noteRescued warns that an attempt has moved an original file into its container (r.Dropped.Rescued). It applies to failed attempts too, because
+// a failure does not bring that file back.
 func (e shardEdit) noteRescued(r *task.Report) { e.warnAboutName(WarnRescued, r.Dropped.Rescued) }
 
-// warnAboutName stores a field of task.Dropped, if it is set.
+// warnAboutName adds a warning of the given kind about the file or output name. It does nothing if name is empty.
 func (e shardEdit) warnAboutName(kind WarningKind, name string) {
 	if name != "" {
 		e.warn(Warning{Kind: kind, Node: e.node().Info.ID, Name: clip.Bytes(name, maxDroppedName)})
@@ -261,10 +279,12 @@ func (j *Job) storesContainerLosses() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnmounted || w.Kind == WarnRescued })
 }
 
-// This file records which work has run more than once in a workdir. lanjobs cannot take back what a task has written there, so the second
+// Repeated work.
+//
+// These warnings list the work that has run more than once in a workdir. lanjobs cannot take back what a task has written there, so the second
 // run may find half a file, or change a file again. See "nothing is repeated in silence" in cli/tests/rules/LAWS.md.
 
-// Positions lists work of a stage: places in its list, numbers of its range, or else the numbers of its shards. It is never modified.
+// Positions is an immutable interval set of a stage's work: indexes in its list of items, numbers of its range, or else shard numbers.
 type Positions struct {
 	Ranges []task.ShardRange // sorted; they neither overlap nor touch
 	IsCut  bool              // some ranges are missing, because of maxPositionRanges
@@ -273,7 +293,7 @@ type Positions struct {
 // maxPositionRanges bounds Positions, because they do not count toward a job's weight. It changes what Apply does, so it is fixed.
 const maxPositionRanges = 1000
 
-// with returns the positions together with those of a range.
+// with returns the union of p and r, and merges ranges that touch. If the set is full and r touches no range, it sets IsCut instead.
 func (p Positions) with(r task.ShardRange) *Positions {
 	from := 0 // r touches the ranges from this index up to the index to
 	for from < len(p.Ranges) && p.Ranges[from].End < r.Start {
@@ -294,7 +314,8 @@ func (p Positions) with(r task.ShardRange) *Positions {
 	return &p
 }
 
-// noteRepeat adds work to the stage's warning of a kind. A launcher needs none, because its task is lanjobs itself.
+// noteRepeat records that the positions r run more than once, in the stage's warning of the given kind (WarnStartedOver or WarnRanAgain). It does
+// nothing for a stage without a workdir, or for a launcher, whose task is lanjobs itself.
 func (e stageEdit) noteRepeat(kind WarningKind, r task.ShardRange) {
 	if e.spec.Workdir == "" || e.j.Spec.IsLauncher() || !e.s.Nodes.allHave(task.RepeatedWork) {
 		return
@@ -308,7 +329,8 @@ func (e stageEdit) noteRepeat(kind WarningKind, r task.ShardRange) {
 	})
 }
 
-// noteStartOver is called before a shard is granted. It records the work that an interrupted attempt may have begun.
+// noteStartOver is called before a shard is granted. If the previous attempt was interrupted and left no checkpoint, it warns that the work which
+// that attempt may have begun starts over.
 func (e shardEdit) noteStartOver() {
 	last := e.sh.lastRun()
 	if last == nil || !isInterruption(last.Outcome) || e.sh.Checkpoint() != nil {
@@ -322,8 +344,8 @@ func (e shardEdit) noteStartOver() {
 	e.noteRepeat(WarnStartedOver, work)
 }
 
-// noteSuccessAfterFailure is called before a shard succeeds. It records the work that a failed attempt has begun. Work that
-// keeps failing needs no warning.
+// noteSuccessAfterFailure is called before a shard succeeds. If the previous attempt failed and left no checkpoint, it warns that the shard's
+// work has run again. Work that keeps failing needs no warning.
 func (e shardEdit) noteSuccessAfterFailure() {
 	last := e.sh.lastRun()
 	if last != nil && e.spec.Retry.Blame(last.Outcome) == task.BlameTask && e.sh.Checkpoint() == nil {
@@ -331,7 +353,7 @@ func (e shardEdit) noteSuccessAfterFailure() {
 	}
 }
 
-// noteFinishedItemsRepeat records that the items which an unsuccessful attempt has finished run again.
+// noteFinishedItemsRepeat warns that the items which an unsuccessful attempt has finished will run again, unless the job or stage is stopping.
 func (e shardEdit) noteFinishedItemsRepeat(end task.End, items task.ShardRange) {
 	switch {
 	case e.j.Stops(e.i) || e.st.Stopping:
@@ -362,10 +384,11 @@ func (sh *Shard) lastRun() *task.AttemptRecord {
 	return nil
 }
 
-// positions returns the positions of the shard.
+// positions returns the range of positions that the shard covers: see Job.positionsOf.
 func (e shardEdit) positions() task.ShardRange { return e.j.positionsOf(e.i, e.k) }
 
-// positionsOf returns the places of a shard's items in the list, the numbers of its range, or else its own number.
+// positionsOf returns the range of positions that a shard covers: the indexes of its items in the list, the numbers of its range, or else just
+// its own number.
 func (j *Job) positionsOf(stage, shard int) task.ShardRange {
 	if r, ranged := j.RangeOf(stage, shard); ranged {
 		return r
@@ -381,6 +404,8 @@ func (j *Job) HasRepeatedWork() bool {
 // storesRepeats reports whether a job has something that needs task.RepeatedWork.
 func (j *Job) storesRepeats() bool { return j.hasShard((*Shard).ChangedByBatch) || j.HasRepeatedWork() }
 
+// Memory overruns.
+
 // namingOverruns is the feature of Share.Overrun.
 var namingOverruns = task.Feature{Level: 13}
 
@@ -391,7 +416,8 @@ type Overrun struct {
 	LimitMB int // resources.memory when the attempt ended; an update may have changed it since
 }
 
-// noteOverrun keeps the largest overrun of a machine in its share.
+// noteOverrun records the attempt's peak memory in s, the statistics of its machine, if the peak is far above the stage's reservation and is the
+// largest so far.
 func (e shardEdit) noteOverrun(s *Share, peakMB int) {
 	limitMB := e.spec.Resources.MemoryMB
 	isLargest := peakMB > s.Overrun.PeakMB
@@ -400,7 +426,7 @@ func (e shardEdit) noteOverrun(s *Share, peakMB int) {
 	}
 }
 
-// Overrun returns the largest overrun of the stage, and whether it has any.
+// Overrun returns the stage's memory overrun with the highest peak, and whether it has any.
 func (st *Stage) Overrun() (largest Overrun, found bool) {
 	for _, s := range st.Shares {
 		if s.Overrun.PeakMB > largest.PeakMB {
@@ -410,6 +436,7 @@ func (st *Stage) Overrun() (largest Overrun, found bool) {
 	return largest, largest.PeakMB > 0
 }
 
+// storesOverrun reports whether the job needs the feature namingOverruns.
 func (j *Job) storesOverrun() bool {
 	hasOverrun := func(s Share) bool { return s.Overrun != Overrun{} }
 	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return slices.ContainsFunc(st.Shares, hasOverrun) })
