@@ -69,9 +69,10 @@ func (a *audioRuler) frameTime(index int) float64 {
 
 func (a *audioRuler) lastFrameTime() float64 { return a.frameTime(len(a.video.times) - 1) }
 
-// framesMeasure reports whether the video stream shows what the bytes between two places have cost. gap is the time of the audio there.
-// The frames must be of that time too, because an encoder may store the last ones before a pause much later.
-func (a *audioRuler) framesMeasure(from, to int64, gap span) bool {
+// videoCoversGap reports whether there are video frames on both sides of the damaged byte range [from, to), so that their timestamps give
+// the lost duration. gap is the time span of the audio at that range. The frames after the range must be of that time too, because an
+// encoder may store the last frames before a pause much later in the file.
+func (a *audioRuler) videoCoversGap(from, to int64, gap span) bool {
 	before, behind := a.video.firstFrom(from+1)-1, a.video.firstFrom(to)
 	if !isFine(a.video.step) || before < 0 || behind == len(a.video.packets) {
 		return false
@@ -121,7 +122,7 @@ func (a *audioRuler) holesInMiddle() (holes []hole) {
 		}
 		// A break takes the same time from all streams. What one of them lacks beyond that is a pause.
 		shortest := slices.MinFunc(gaps, func(x, y span) int { return cmp.Compare(x.seconds(), y.seconds()) })
-		if shortest.seconds() > 0 && !a.framesMeasure(b.From, b.To, shortest) {
+		if shortest.seconds() > 0 && !a.videoCoversGap(b.From, b.To, shortest) {
 			holes = append(holes, hole{span: shortest})
 		}
 	}
@@ -163,7 +164,7 @@ func (a *audioRuler) dropouts() (holes []hole) {
 		gap := a.tracks[i].gapAt(skip.From, skip.To)
 		// Counters also skip where two recordings are joined. The first may end inside a frame, but the second begins with a picture.
 		isLoss := skip.MidFrame || skip.Interrupts && !a.hasKeyNear(skip.From, gap.To)
-		if isLoss && gap.seconds() > 0 && !a.framesMeasure(skip.From, skip.To, gap) {
+		if isLoss && gap.seconds() > 0 && !a.videoCoversGap(skip.From, skip.To, gap) {
 			holes = append(holes, hole{span: gap, dropout: true})
 		}
 	}
@@ -181,7 +182,7 @@ func (a *audioRuler) gapsWithoutFrames() (holes []hole) {
 	for _, t := range a.tracks {
 		for i, behind := range t.runs[1:] {
 			gap := span{t.runs[i].To, behind.From}
-			if gap.seconds() > 0 && !a.framesMeasure(t.runs[i].last, behind.first, gap) {
+			if gap.seconds() > 0 && !a.videoCoversGap(t.runs[i].last, behind.first, gap) {
 				holes = append(holes, hole{span: gap})
 			}
 		}
@@ -199,7 +200,7 @@ func (a *audioRuler) holesInAVI() (holes []hole) {
 			breaks = append(breaks, b)
 			bytes += b.Bytes
 			time := a.timeAt(a.tracks[0], b.From)
-			needsAudio = needsAudio || !a.framesMeasure(b.From, b.To, span{time, time})
+			needsAudio = needsAudio || !a.videoCoversGap(b.From, b.To, span{time, time})
 		}
 	}
 	if !needsAudio {
