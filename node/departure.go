@@ -44,7 +44,7 @@ func (d Departure) keep() worker.Keep {
 }
 
 // DepartureFor implements "who goes away hands over" (cli/tests/rules/LAWS.md).
-func (c *Core) DepartureFor(next host.Sequel) Departure {
+func (c *Core) DepartureFor(next host.StopReason) Departure {
 	switch next {
 	case host.Restarts:
 		return Departure{}
@@ -102,8 +102,8 @@ func (c *Core) announceStop(ctx context.Context) {
 	}
 }
 
-// sequel finds out what follows a stop that a signal or a service manager has asked for.
-func (inst *instance) sequel(ctx context.Context, cause error) host.Sequel {
+// stopReason returns why the node stops: to restart, to stay off, or Unknown. cause is the error that ended the context of the node.
+func (inst *instance) stopReason(ctx context.Context, cause error) host.StopReason {
 	switch asked := inst.life.outcome().next; {
 	case inst.cfg.Embedded:
 		return host.Restarts // lanjobs run has no vote to give
@@ -114,7 +114,7 @@ func (inst *instance) sequel(ctx context.Context, cause error) host.Sequel {
 	}
 	ctx, cancel := transport.WithTimeout(ctx, inst.cfg.Clock, orderlyTimeout)
 	defer cancel()
-	return host.AskSequel(ctx, inst.cfg.Service)
+	return host.AskStopReason(ctx, inst.cfg.Service)
 }
 
 // depart hands over before a stop.

@@ -23,7 +23,7 @@ var waysToGo = map[string]func(*machine) (back func()){
 }
 
 // depart stops a node in order.
-func (m *machine) depart(next host.Sequel) (start func()) {
+func (m *machine) depart(next host.StopReason) (start func()) {
 	m.core.Depart(context.Background(), m.core.DepartureFor(next))
 	m.crash()
 	return func() { m.start(false) }
@@ -103,7 +103,7 @@ func TestTheVoteGoesBeforeAnythingSlow(t *testing.T) {
 // A restart keeps the vote and the tasks. A bare signal keeps the tasks, and the vote unless the cluster needs it.
 func TestWhatAStopKeeps(t *testing.T) {
 	for _, w := range []struct {
-		next      host.Sequel
+		next      host.StopReason
 		machines  int
 		keepsVote bool
 	}{{host.Restarts, 2, true}, {host.Unknown, 2, false}, {host.Unknown, 3, true}} {

@@ -10,9 +10,9 @@ import (
 	"lanjobs/task/system/reading"
 )
 
-// AskSequel asks systemd why this process has got a signal to stop. service says whether the process runs in lanjobs' own unit. The
+// AskStopReason asks systemd why this process has got a signal to stop. service says whether the process runs in lanjobs' own unit. The
 // answer is Unknown without systemd.
-func AskSequel(ctx context.Context, service bool) Sequel {
+func AskStopReason(ctx context.Context, service bool) StopReason {
 	if service {
 		args := []string{"list-jobs", "--no-legend", unit}
 		if manager := os.Getenv("MANAGERPID"); manager != "" && manager != "1" { // the systemd of a user has started this process

@@ -9,13 +9,13 @@ import (
 	"testing/fstest"
 )
 
-func TestAskSequel(t *testing.T) {
+func TestAskStopReason(t *testing.T) {
 	const noBus = "echo 'Failed to connect to bus: Connection refused' >&2; exit 1"
 	for _, c := range []struct {
 		name, manager, jobs, state string
 		caller                     string // the control group of a systemctl that runs
 		service                    bool
-		want                       Sequel
+		want                       StopReason
 	}{
 		{name: "systemctl stop", service: true, jobs: "echo '412 lanjobs.service stop running'", state: "echo running", want: StaysOff},
 		{name: "a person's systemctl", service: true, caller: "/user.slice/session-3.scope", jobs: "echo '412 lanjobs.service stop running'", state: "echo running", want: StaysOff},
@@ -39,7 +39,7 @@ func TestAskSequel(t *testing.T) {
 		processes = fstest.MapFS{"77/comm": {Data: []byte("systemctl\n")}, "77/cgroup": {Data: []byte("0::" + c.caller + "\n")}}
 		t.Setenv("PATH", dir)
 		t.Setenv("MANAGERPID", c.manager)
-		if got := AskSequel(t.Context(), c.service); got != c.want {
+		if got := AskStopReason(t.Context(), c.service); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -11,9 +11,9 @@ var getSystemMetrics = windows.NewLazySystemDLL("user32.dll").NewProc("GetSystem
 // smShuttingDown is SM_SHUTTINGDOWN of winuser.h.
 const smShuttingDown = 0x2000
 
-// AskSequel returns StaysOff if the session of this process is ending, because its user signs out or Windows shuts down. A service is told
+// AskStopReason returns StaysOff if the session of this process is ending, because its user signs out or Windows shuts down. A service is told
 // before that, and passes it on as ErrShutdown.
-func AskSequel(context.Context, bool) Sequel {
+func AskStopReason(context.Context, bool) StopReason {
 	if getSystemMetrics.Find() != nil {
 		return Unknown
 	}
