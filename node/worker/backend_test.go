@@ -310,7 +310,7 @@ func TestDefer(t *testing.T) {
 }
 
 func TestSpecsAreFetchedOncePerJob(t *testing.T) {
-	s := &specs{}
+	s := &specCache{}
 	of := func(job task.JobID) *task.Assignment { return &task.Assignment{Job: job} }
 	fetched := map[task.JobID]int{}
 	var mu sync.Mutex
@@ -343,14 +343,14 @@ func TestSpecsAreFetchedOncePerJob(t *testing.T) {
 	if want := map[task.JobID]int{"a": 1, "b": 2, "c": 1, "d": 1, "e": 1, "bad": 2}; fmt.Sprint(fetched) != fmt.Sprint(want) {
 		t.Errorf("fetched %v, want %v", fetched, want)
 	}
-	if len(s.used) != 4 || s.bytes != maxSpecBytes {
-		t.Errorf("%d kept, %d bytes", len(s.used), s.bytes)
+	if len(s.entries) != 4 || s.bytes != maxSpecBytes {
+		t.Errorf("%d kept, %d bytes", len(s.entries), s.bytes)
 	}
 }
 
 // A job spec that the leader sent along with work is used for all jobs with the same digest. An invalid spec is fetched again.
 func TestSpecsThatComeWithAssignments(t *testing.T) {
-	s := &specs{}
+	s := &specCache{}
 	fetch := func(_ context.Context, job task.JobID) (specEntry, error) {
 		return specEntry{spec: &task.Spec{Name: "fetched for " + string(job)}, size: 1}, nil
 	}

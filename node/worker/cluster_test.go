@@ -297,7 +297,7 @@ func (n *node) kill() error {
 }
 
 // recount compares the counts with the attempts themselves.
-func (l *leases) recount() error {
+func (l *leaseTable) recount() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	kept := l.counts
@@ -312,9 +312,9 @@ func (l *leases) recount() error {
 }
 
 // prepare sets an attempt's lease settings and reports whether it may start.
-func prepare(l *leases, a *attempt, terms task.LeaseTerms, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
-	(starts{l}).learn(a, &task.StageSpec{Lease: terms})
-	return (starts{l}).begin(a, now)
+func prepare(l *leaseTable, a *attempt, terms task.LeaseTerms, now task.Boot) (d task.Deadlines, acked <-chan struct{}, ok bool) {
+	(startPolicy{l}).applyStage(a, &task.StageSpec{Lease: terms})
+	return (startPolicy{l}).begin(a, now)
 }
 
 // bounce kills the worker and returns a function that restarts it. A concurrent second call does nothing.

@@ -26,25 +26,26 @@ type Runner interface {
 	Start(a *task.Assignment, spec *task.Spec, d task.Deadlines) error
 	// Enqueue is like Start, but the attempt waits for its turn in the runner's task.SlotQueue. If it waits too long, it ends with Exit.NoSlot.
 	Enqueue(a *task.Assignment, spec *task.Spec, d task.Deadlines, turn task.Turn) error
-	// Preparing reports whether the task of some attempt has yet to start.
+	// Preparing reports whether any attempt was passed to the runner, but its task has not started yet.
 	Preparing() bool
 	// Extend postpones an attempt's deadlines after its lease was renewed. It never makes them earlier.
 	Extend(x task.ExecutionID, d task.Deadlines)
 	// Shorten makes an attempt's deadlines earlier. They cannot be extended again until the node restarts.
 	Shorten(x task.ExecutionID, d task.Deadlines)
-	// Lengthen gives an attempt those of the time limits that are longer than its own. It ignores an attempt that it does not know.
+	// Lengthen raises each time limit of an attempt to the value in limits, and never lowers one. It ignores an unknown attempt.
 	Lengthen(x task.ExecutionID, limits task.TimeLimits)
 	// HandlesSIGTERM reports whether an attempt's process is known to have a handler for SIGTERM.
 	HandlesSIGTERM(x task.ExecutionID) bool
-	// Fetches reports whether an attempt is still downloading its files. That work ends with the node.
+	// Fetches reports whether an attempt is still downloading its files. The download cannot continue without the node.
 	Fetches(x task.ExecutionID) bool
 	// Stop writes the reason to the attempt's LANJOBS_STOP file and sends SIGTERM. After the grace period it kills all processes of the
 	// attempt. A grace period of 0 kills them at once.
 	Stop(x task.ExecutionID, reason task.StopReason, grace task.Millis)
 	// Freeze stops an attempt's processes until Thaw or Stop is called. It returns false if that is not possible.
 	Freeze(x task.ExecutionID) bool
+	// Thaw lets the processes of a frozen attempt continue.
 	Thaw(x task.ExecutionID)
-	// Others returns what runs on the machine besides the node and its tasks. Calls do not overlap.
+	// Others returns the programs that run besides the node and its tasks, and their CPU load. Calls do not overlap.
 	Others(ctx context.Context) (yield.Sight, error)
 	// Exits delivers each ended attempt once, and again after each restart of the node until Forget is called. The runner waits when the
 	// channel is full.

@@ -28,29 +28,40 @@
 //	              exit: the slot is free, the report is in the outbox
 //	                │ acknowledged: accepted, or refused as stale
 //	                v
-//	              gone: Runner.Forget, after the keeper has stored the files of a cancelled task
+//	              gone: Runner.Forget, after the fileSaver has stored the files of a cancelled task
 //
-// An attempt that the leader has handed out ahead of time leaves the queue without a free slot, and waits in the guard's slot queue (ahead.go).
+// An attempt that the leader has assigned early leaves the queue without a free slot, and waits in the guard's slot queue (prefetch.go).
 // The worker then counts it as running. It starts or is given back before its first renewal is due.
 //
 // # Parts
 //
-//	leases    tracks the attempts and their deadlines, and decides which to start and stop
-//	renewals  tracks the renewal requests in flight
-//	link      tracks whether the node is registered and the leader is reachable
-//	outbox    holds the reports that the leader has not acknowledged
+//	leaseTable   tracks the attempts and their deadlines, and decides which to start and stop
+//	renewals     tracks the renewal requests in flight
+//	leaderLink   tracks whether the node is registered and the leader is reachable
+//	outbox       holds the reports that the leader has not acknowledged
 //
-//	session   registers the node and asks for new work with one long poll        (one goroutine)
-//	starter   gives queued attempts their slots, fetches specs, starts           (one goroutine, and one for each start)
-//	renewer   enforces deadlines first, then renews leases                       (one goroutine, and one for each request)
-//	stopper   tells the runner to stop tasks
-//	reporter  takes exits from the runner and sends reports in groups            (two goroutines, and at most two requests)
-//	keeper    stores the files of cancelled tasks after their reports            (one goroutine, and one for each attempt)
-//	tasks     answers running tasks                                              (the runner's goroutines)
-//	yielder   gives way to the machine's owner: releases, freezes and thaws      (one goroutine)
-//	copier    sends the output of tasks to a second machine                      (one goroutine)
+//	session      registers the node and asks for new work with one long poll        (one goroutine)
+//	starter      gives queued attempts their slots, fetches specs, starts           (one goroutine, and one for each start)
+//	renewer      enforces deadlines first, then renews leases                       (one goroutine, and one for each request)
+//	stopper      tells the runner to stop tasks
+//	reporter     takes exits from the runner and sends reports in batches           (two goroutines, and at most two requests)
+//	fileSaver    stores the files of cancelled tasks after their reports            (one goroutine, and one for each attempt)
+//	taskBackend  answers running tasks                                              (the runner's goroutines)
+//	yielder      gives way to the machine's owner: releases, freezes and thaws      (one goroutine)
+//	logCopier    sends the output of tasks to a second machine                      (one goroutine)
 //
 // The first four parts hold state and do no I/O. No mutex is held during a call to Control, Runner or Store.
+//
+// # Files
+//
+//	the Worker        worker.go, interfaces.go (Control, Runner, Store), limits.go (constants), signals.go (wake-ups and timeouts)
+//	state             attempt.go, lease.go, leasetable.go, leaderlink.go
+//	getting work      session.go, starter.go, speccache.go, prefetch.go
+//	running tasks     renewals.go, renewer.go, stopper.go, timelimits.go, taskbackend.go
+//	reports           reporter.go, outbox.go, reportstore.go, filesaver.go
+//	copies of logs    logcopy.go (in the background), awaitedlogs.go (before the report)
+//	the node stops    shutdown.go, keeprunning.go (which tasks survive), sleep.go
+//	yielding          yielder.go (the rules), yield.go (what happens to each attempt)
 //
 // # How long a poll waits
 //

@@ -177,7 +177,7 @@ func (w *smallWorld) shape() []byte {
 		now := w.now(m)
 		n := w.ledger.Nodes.Get(m.id)
 		num(int64(n.Incarnation), int64(len(w.ledger.Leases.Of(m.id))), int64(m.incarnation))
-		yes(m.frozen, m.leases.link.registered.Load(), m.leases.link.again.Load(), m.poll != nil, m.register != nil)
+		yes(m.frozen, m.leases.link.registered.Load(), m.leases.link.reregister.Load(), m.poll != nil, m.register != nil)
 		if p := m.poll; p != nil {
 			num(int64(p.incarnation), int64(p.sent))
 			tokens(p.holding)
@@ -200,7 +200,7 @@ func (w *smallWorld) shape() []byte {
 		for _, r := range m.renewals {
 			num(int64(r.sent), int64(r.incarnation))
 			tokens(r.fences)
-			yes(r.released, r.reply != nil)
+			yes(r.detached, r.reply != nil)
 			if r.reply != nil {
 				yes(r.reply.Unregistered)
 				tokens(r.reply.Lost)
@@ -211,17 +211,17 @@ func (w *smallWorld) shape() []byte {
 			}
 		}
 		num(int64(len(m.leases.attempts)))
-		for _, a := range m.leases.where(everyAttempt) {
-			inFlight := slices.IndexFunc(m.renewals, func(r *smallRenewal) bool { return r.renewal == a.flight })
-			num(int64(a.Fence), int64(a.phase), int64(a.deadlines.End), int64(inFlight), int64(a.stop.kill))
+		for _, a := range m.leases.filterLocked(everyAttempt) {
+			inFlight := slices.IndexFunc(m.renewals, func(r *smallRenewal) bool { return r.renewal == a.inFlight })
+			num(int64(a.Fence), int64(a.phase), int64(a.deadlines.End), int64(inFlight), int64(a.stop.killAt))
 			if w.terms.Auto {
 				num(int64(a.ttl), int64(a.deadlines.Term), int64(a.deadlines.Kill))
 			}
 			if !a.live() { // these times matter only before the attempt starts
-				num(int64(a.sent), int64(a.giveUp))
+				num(int64(a.sent), int64(a.startDeadline))
 			}
-			num(max((int64(a.due.Sub(now))+int64(smallStep)-1)/int64(smallStep), 0)) // round up to whole ticks, because retry delays are random
-			yes(a.MustRenew, a.acked, a.fenced, a.lapsed, a.killed, a.stop.told)
+			num(max((int64(a.renewAt.Sub(now))+int64(smallStep)-1)/int64(smallStep), 0)) // round up to whole ticks, because retry delays are random
+			yes(a.MustRenew, a.acked, a.fenced, a.expiring, a.killed, a.stop.requested)
 		}
 		num(int64(len(m.processes)))
 		for _, t := range slices.Sorted(maps.Keys(m.processes)) {

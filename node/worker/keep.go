@@ -4,7 +4,7 @@ import "lanjobs/task"
 
 // This file decides which tasks keep running while their node is stopped.
 
-// Keep says which tasks a stopping node leaves running.
+// Keep is the policy that decides which tasks keep running while their node is stopped.
 type Keep uint8
 
 // The values of Keep. Apart from KeepNone, each leaves running the tasks that are frozen or cannot move, and stops the others if they have a checkpoint.
@@ -12,31 +12,34 @@ const (
 	KeepNone Keep = iota
 	// KeepUnlessHandling also stops a task that catches SIGTERM. The node may not return, so this may be the task's last chance to save.
 	KeepUnlessHandling
-	// KeepUnlessSaving stops such a task only if its stage is made for saving. Most handlers only tidy up, and the work would start over.
+	// KeepUnlessSaving stops a task that catches SIGTERM only if maySave holds for its stage. Most handlers only clean up, and the work would start over.
 	KeepUnlessSaving
 )
 
-// readiness is what the runner knows about how an attempt would take a stop.
-type readiness struct {
-	fetches        bool
+// stopTraits holds the runner's facts about an attempt that show whether a stop would lose work.
+type stopTraits struct {
+	downloading    bool
 	handlesSIGTERM bool
 }
 
-// prefersStop reports whether an attempt that can move should be stopped now. Callers hold leases.mu.
-func (k Keep) prefersStop(a *attempt, r readiness) bool {
-	if r.fetches || a.writes.checkpoint.Load() != nil {
+// prefersStop reports whether a movable attempt should be stopped and run elsewhere, instead of running on while the node restarts. That is so
+// if the attempt is still downloading, has a checkpoint, or has a SIGTERM handler that policy k expects to save its work. Callers hold
+// leaseTable.mu.
+func (k Keep) prefersStop(a *attempt, r stopTraits) bool {
+	if r.downloading || a.writes.checkpoint.Load() != nil {
 		return true
 	}
 	handlerMaySave := k == KeepUnlessHandling || a.maySave || a.lacksSpec
 	return r.handlesSIGTERM && handlerMaySave
 }
 
-// maySave reports whether a stage shows that its tasks save or finish their work when they are told to stop.
+// maySave reports whether a stage's settings (checkpoint files, checkpoint_every or on_stop: trust) suggest that its tasks save or finish their
+// work when they are told to stop.
 func maySave(stage *task.StageSpec) bool {
 	return stage.ChoosesCheckpointFiles() || stage.CheckpointEvery != 0 || stage.OnStop == task.OnStopTrust
 }
 
-// KeptTasks returns how many tasks were running already when this node started.
+// KeptTasks returns how many tasks survived the node's restart: they were still running under the guard when this node started.
 func (w *Worker) KeptTasks() (count int) {
 	for _, h := range w.cfg.Runner.Held() {
 		waitsForSlot := h.Enqueued && h.Ran == 0

@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestATaskThatOnlyTidiesUpGoesOnThroughARestart(t *testing.T) {
+func TestTaskWithOnlyACleanupHandlerSurvivesARestart(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.DefaultLease(task.DefaultTTL))
 		n := l.node(1, 1, lasting(3*time.Minute))
@@ -45,7 +45,7 @@ func TestAKeptTaskMovesSoonIfTheRestartFails(t *testing.T) {
 	})
 }
 
-func TestARestartStopsATaskThatMaySaveOrStillFetches(t *testing.T) {
+func TestRestartStopsATaskThatMaySaveOrIsDownloading(t *testing.T) {
 	for name, c := range map[string]struct {
 		change        func(*task.StageSpec)
 		hasCheckpoint bool

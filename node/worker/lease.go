@@ -7,7 +7,7 @@ import (
 	"lanjobs/task/system/async"
 )
 
-// lease is this node's view of one attempt's lease. leases.mu guards it.
+// lease is this node's view of one attempt's lease. leaseTable.mu guards it.
 type lease struct {
 	terms     task.LeaseTerms // the lease settings of the attempt's stage
 	lacksSpec bool            // the lease settings are safe defaults, because the job spec has not arrived yet
@@ -15,16 +15,16 @@ type lease struct {
 	sent      task.Boot       // when the poll that fetched the assignment was sent
 	deadlines task.Deadlines  // when the task must stop; zero until its start is prepared
 
-	acked    bool      // the leader has acknowledged at least one renewal
-	ackSent  task.Boot // when the newest acknowledged renewal was sent
-	due      task.Boot // when the next renewal is due
-	flight   *renewal  // the pending renewal request that includes this lease, or nil
-	wanted   task.Boot // when the task last asked for an immediate renewal
-	failures int       // consecutive failures of due renewals
-	misses   int       // total failed renewals
-	// wantsFull is set from a task's request for a renewal until the leader has renewed its automatic lease for the whole TTL. The task
+	acked         bool      // the leader has acknowledged at least one renewal
+	ackSent       task.Boot // when the newest acknowledged renewal was sent
+	renewAt       task.Boot // when the next renewal is due
+	inFlight      *renewal  // the pending renewal request that includes this lease, or nil
+	requestedAt   task.Boot // when the task last asked for an immediate renewal
+	failures      int       // consecutive failures of due renewals
+	totalFailures int       // total failed renewals
+	// wantsFullTTL is set from a task's request for a renewal until the leader has renewed its automatic lease for the whole TTL. The task
 	// may be about to begin a step that needs more time than a short lease has.
-	wantsFull bool
+	wantsFullTTL bool
 
 	final  bool // the node is stopping and has sent its last renewal
 	fenced bool // the lease is lost, and the shard may already run on another machine
@@ -33,15 +33,15 @@ type lease struct {
 // valid reports whether the lease is still valid by this machine's clock, without asking the leader.
 func (l *lease) valid(now task.Boot) bool { return !l.fenced && now < l.deadlines.End }
 
-// fresh reports whether enough of a new lease is left to start the task without renewing first. At least half of the lease, as
-// this node counts it, must remain, and the deadline for SIGTERM must not have passed.
+// fresh reports whether enough of a new lease is left to start the task without renewing first. At least half of the usable lease must remain,
+// and the deadline for SIGTERM must not have passed.
 func (l *lease) fresh(now task.Boot) bool {
-	share := l.deadlines.End.Sub(l.sent)
-	return l.deadlines.Remaining(now) >= share/2 && now < l.deadlines.Term
+	usable := l.deadlines.End.Sub(l.sent)
+	return l.deadlines.Remaining(now) >= usable/2 && now < l.deadlines.Term
 }
 
-// firstRenewal returns how long the first renewal may wait for the task to start.
-func (l *lease) firstRenewal() time.Duration { return min(slowStart, l.ttl.Duration()/10) }
+// firstRenewalDelay returns the longest time by which the first renewal of a lease is postponed while its task is starting.
+func (l *lease) firstRenewalDelay() time.Duration { return min(slowStart, l.ttl.Duration()/10) }
 
 // heartbeat returns the interval between lease renewals.
 func (l *lease) heartbeat() time.Duration {
@@ -67,11 +67,11 @@ func (l *lease) extend(sent task.Boot, ttl task.Millis) {
 	l.deadlines = l.deadlines.Later(l.terms.HolderDeadlines(sent, ttl))
 }
 
-// miss counts a failed renewal and schedules the retry. The delay grows from 1/60 to 1/15 of the lease duration.
-func (l *lease) miss(clock task.Clock, now task.Boot) {
+// recordFailure counts a failed renewal and schedules the retry with backoff. The delay grows from 1/60 to 1/15 of the lease duration.
+func (l *lease) recordFailure(clock task.Clock, now task.Boot) {
 	l.failures++
-	l.misses++
-	l.due = now.Add(async.Jitter(clock, task.RenewRetry(l.ttl, l.failures).Duration()))
+	l.totalFailures++
+	l.renewAt = now.Add(async.Jitter(clock, task.RenewRetry(l.ttl, l.failures).Duration()))
 }
 
 // tooManyFailures reports whether the number of consecutive failed renewals has reached the stage's limit, which ends the attempt.
@@ -79,22 +79,26 @@ func (l *lease) tooManyFailures() bool {
 	return l.terms.MaxRenewFailures > 0 && l.failures >= l.terms.MaxRenewFailures
 }
 
-// shortLease remembers the shortest lease that this node was granted recently. A long poll for work must wait for much less than that,
+// shortestLease remembers the shortest lease that this node was granted recently. A long poll for work must wait for much less than that,
 // because the waiting time counts against a new lease.
-type shortLease struct {
+type shortestLease struct {
 	ttl  task.Millis
 	seen task.Boot
 }
 
-func (s *shortLease) note(ttl task.Millis, now task.Boot) {
-	if s.ttl == 0 || ttl <= s.ttl || now.Sub(s.seen) > forgetShort {
+// observe records that a lease of duration ttl was granted. ttl becomes the new minimum unless a shorter lease was seen within
+// shortestLeaseWindow.
+func (s *shortestLease) observe(ttl task.Millis, now task.Boot) {
+	if s.ttl == 0 || ttl <= s.ttl || now.Sub(s.seen) > shortestLeaseWindow {
 		s.ttl, s.seen = ttl, now
 	}
 }
 
-func (s *shortLease) hold(now task.Boot) task.Millis {
-	if s.ttl == 0 || now.Sub(s.seen) > forgetShort {
-		return maxHold
+// pollWait returns how long a long poll may wait at the leader: a quarter of the shortest recent lease, clamped to minPollWait and maxPollWait.
+// Without a recent lease it returns maxPollWait.
+func (s *shortestLease) pollWait(now task.Boot) task.Millis {
+	if s.ttl == 0 || now.Sub(s.seen) > shortestLeaseWindow {
+		return maxPollWait
 	}
-	return max(min(maxHold, s.ttl/4), minHold)
+	return max(min(maxPollWait, s.ttl/4), minPollWait)
 }

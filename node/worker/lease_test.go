@@ -165,7 +165,7 @@ func TestLateAcknowledgementsCount(t *testing.T) {
 // The first renewals of a burst of tasks are due one after the other, faster than the leader answers.
 func TestBurstOfNewLeasesIsRenewed(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
-		const tasks = 3 * maxFlights
+		const tasks = 3 * maxRenewalsInFlight
 		n := l.node(tasks, 1, func(a *task.Assignment) work {
 			return work{takes: -1, startTime: time.Duration(a.Shard) * 2 * confirmDelay}
 		})
@@ -224,16 +224,16 @@ func TestAcknowledgementResetsTheFailureCount(t *testing.T) {
 	second := func(n int) task.Boot { return task.Boot(time.Duration(n) * time.Second) }
 	for i, missed := range []bool{false, true, true, false, true, true} {
 		if missed {
-			a.miss(memnet.NewClock(), second(i))
+			a.recordFailure(memnet.NewClock(), second(i))
 		} else {
 			a.extend(second(i), strict.TTL)
 		}
-		if _, _, act := a.lapse(second(i)); act {
+		if _, _, act := a.stopForExpiry(second(i)); act {
 			t.Fatalf("stopped after turn %d, two failures in a row", i)
 		}
 	}
-	a.miss(memnet.NewClock(), second(7))
-	if reason, _, act := a.lapse(second(7)); !act || reason != task.StopLeaseLost {
+	a.recordFailure(memnet.NewClock(), second(7))
+	if reason, _, act := a.stopForExpiry(second(7)); !act || reason != task.StopLeaseLost {
 		t.Errorf("three failures in a row: %q %v", reason, act)
 	}
 }
@@ -365,8 +365,8 @@ func TestStopOrdersAtLeaseDeadlines(t *testing.T) {
 		{"far away", attempt{}, 19.9, "", 0, false},
 		{"at Term", attempt{}, 20, task.StopLeaseLost, 10 * task.Second, true},
 		{"late at Term", attempt{}, 28, task.StopLeaseLost, 2 * task.Second, true},
-		{"told at Term already", attempt{lapsed: true}, 25, "", 0, false},
-		{"at Kill", attempt{lapsed: true, stop: stopping{told: true}}, 30, task.StopLeaseLost, 0, true},
+		{"told at Term already", attempt{expiring: true}, 25, "", 0, false},
+		{"at Kill", attempt{expiring: true, stop: stopRequest{requested: true}}, 30, task.StopLeaseLost, 0, true},
 		{"woke after Kill, never told", attempt{}, 100, task.StopFenced, 0, true},
 		{"killed already", attempt{killed: true}, 100, "", 0, false},
 		{"fenced already", attempt{lease: lease{fenced: true}}, 100, "", 0, false},
@@ -374,7 +374,7 @@ func TestStopOrdersAtLeaseDeadlines(t *testing.T) {
 		{"strict", attempt{lease: lease{failures: 3, terms: task.LeaseTerms{MaxRenewFailures: 3, StopGrace: 5 * task.Second}}}, 1, task.StopLeaseLost, 5 * task.Second, true},
 	} {
 		c.a.phase, c.a.deadlines = phaseRunning, d
-		reason, grace, act := c.a.lapse(at(c.now))
+		reason, grace, act := c.a.stopForExpiry(at(c.now))
 		if reason != c.reason || grace != c.grace || act != c.act {
 			t.Errorf("%s: %q %v %v, want %q %v %v", c.name, reason, grace, act, c.reason, c.grace, c.act)
 		}
@@ -424,7 +424,7 @@ func TestAutomaticLeaseSurvivesGapsInTheNetwork(t *testing.T) {
 }
 
 // "lanjobs task guard --need 60s" must work in a task whose automatic lease is still short.
-func TestConfirmedAutomaticLeaseIsWhole(t *testing.T) {
+func TestConfirmRenewsAnAutomaticLeaseForItsFullTTL(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
 		l.g.job("j1", 1, task.AutoLease())
 		n := l.node(1, 1, endless)

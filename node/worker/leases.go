@@ -11,12 +11,12 @@ import (
 	"lanjobs/task/runner"
 )
 
-// leases tracks this node's attempts and their deadlines. It decides which to accept, stop or give back, and its callers carry that out. No
+// leaseTable tracks this node's attempts and their deadlines. It decides which to accept, stop or give back, and its callers carry that out. No
 // method calls Control, Runner or Store, so the mutex is never held for long. exhaustive_test.go checks all short histories of this type.
-type leases struct {
-	link  *link
-	awake Awake  // keeps the machine awake while tasks run; may be nil
-	due   signal // wakes the goroutine that renews leases
+type leaseTable struct {
+	link        *leaderLink
+	awake       Awake  // keeps the machine awake while tasks run; may be nil
+	wakeRenewer signal // wakes the goroutine that renews leases
 
 	mu        sync.Mutex // guards the fields below and the fields of every attempt
 	attempts  map[task.Fence]*attempt
@@ -24,7 +24,7 @@ type leases struct {
 	closing   bool // the node is stopping and accepts no work
 	yields    bool // the machine gives way to its owner
 	disk      task.DiskTrouble
-	short     shortLease
+	shortest  shortestLease
 	counts    counts
 	nextCheck nextCheck
 }
@@ -34,22 +34,24 @@ type counts struct {
 	queued    int // attempts that wait for a slot
 	slotless  int // attempts that need no slot, and that the starter has not seen yet
 	busy      int // attempts that occupy a slot, or wait for one in the guard's slot queue
-	enqueued  int // those of them that are in the slot queue, waiting or running
+	enqueued  int // busy attempts that are in the slot queue, waiting or running
 	live      int // attempts that are starting or running
 	finishing int // starting or running attempts with on_sleep: finish
 }
 
-func newLeases(l *link, awake Awake, due signal) *leases {
-	return &leases{link: l, awake: awake, due: due, attempts: map[task.Fence]*attempt{}, slots: 1}
+func newLeaseTable(l *leaderLink, awake Awake, due signal) *leaseTable {
+	return &leaseTable{link: l, awake: awake, wakeRenewer: due, attempts: map[task.Fence]*attempt{}, slots: 1}
 }
 
-func (l *leases) setSlots(n int) {
+// setSlots sets how many attempts may run at once.
+func (l *leaseTable) setSlots(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.slots = max(n, 0)
 }
 
-func (l *leases) setClosing(on bool) (was bool) {
+// setClosing sets whether the node declines new work because it is stopping, and returns the previous value.
+func (l *leaseTable) setClosing(on bool) (was bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	was, l.closing = l.closing, on
@@ -57,7 +59,7 @@ func (l *leases) setClosing(on bool) (was bool) {
 }
 
 // setDisk records whether the disk works. A change restarts the long poll for work, because a node with a failing disk offers no slots.
-func (l *leases) setDisk(t task.DiskTrouble) {
+func (l *leaseTable) setDisk(t task.DiskTrouble) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.disk != t {
@@ -66,18 +68,19 @@ func (l *leases) setDisk(t task.DiskTrouble) {
 	}
 }
 
-// renews reports whether leases are renewed. A machine whose disk fails lets its leases expire, so that others take over. Callers hold mu.
-func (l *leases) renews() bool { return l.link.registered.Load() && !l.disk.EndsLeases() }
+// mayRenew reports whether this node may renew leases: it is registered, and has no disk problem that ends leases. A machine with such a problem
+// lets its leases expire, so that other machines take over. Callers hold mu.
+func (l *leaseTable) mayRenew() bool { return l.link.registered.Load() && !l.disk.EndsLeases() }
 
 // put adds an attempt. Callers hold mu.
-func (l *leases) put(a *attempt) {
+func (l *leaseTable) put(a *attempt) {
 	l.attempts[a.Fence] = a
-	a.gone = true // keeps l.change from subtracting the new attempt, which was never counted
-	l.change(a, func() { a.gone = false })
+	a.removed = true // keeps l.update from subtracting the new attempt, which was never counted
+	l.update(a, func() { a.removed = false })
 }
 
-// where returns the attempts that match, sorted by fence so that requests and logs have a stable order. Callers hold mu.
-func (l *leases) where(match func(*attempt) bool) (out []*attempt) {
+// filterLocked returns the attempts that match, sorted by fence so that requests and logs have a stable order. Callers hold mu.
+func (l *leaseTable) filterLocked(match func(*attempt) bool) (out []*attempt) {
 	for _, a := range l.attempts {
 		if match(a) {
 			out = append(out, a)
@@ -87,18 +90,18 @@ func (l *leases) where(match func(*attempt) bool) (out []*attempt) {
 	return out
 }
 
-// find locks the mutex and returns the attempts that match, sorted by fence.
-func (l *leases) find(match func(*attempt) bool) []*attempt {
+// filter locks the mutex and returns the attempts that match, sorted by fence.
+func (l *leaseTable) filter(match func(*attempt) bool) []*attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.where(match)
+	return l.filterLocked(match)
 }
 
 func everyAttempt(*attempt) bool { return true }
 
-// change runs f, which modifies an attempt, and updates the counts. It tells Awake before the first process starts and after the last one
-// ends. Callers hold mu.
-func (l *leases) change(a *attempt, f func()) {
+// update runs f, which modifies attempt a, and keeps the cached counts in step. It tells Awake before the first process starts and after the
+// last one ends. Callers hold mu.
+func (l *leaseTable) update(a *attempt, f func()) {
 	before := l.counts
 	l.count(a, -1)
 	f()
@@ -111,12 +114,13 @@ func (l *leases) change(a *attempt, f func()) {
 	}
 }
 
-func (l *leases) count(a *attempt, by int) {
-	if !a.gone && a.takesSlot() && a.width > 0 {
+// count adds by (1 or -1) to each cached count that applies to the attempt's current state. Callers hold mu.
+func (l *leaseTable) count(a *attempt, by int) {
+	if !a.removed && a.takesSlot() && a.queueWidth > 0 {
 		l.counts.enqueued += by
 	}
 	switch {
-	case a.gone:
+	case a.removed:
 	case a.phase == phaseQueued && a.NoSlot:
 		l.counts.slotless += by
 	case a.phase == phaseQueued:
@@ -127,24 +131,24 @@ func (l *leases) count(a *attempt, by int) {
 			l.counts.finishing += by
 		}
 	}
-	if !a.gone && a.takesSlot() {
+	if !a.removed && a.takesSlot() {
 		l.counts.busy += by
 	}
 }
 
 // setPhase moves an attempt to a phase. Callers hold mu.
-func (l *leases) setPhase(a *attempt, p phase) { l.change(a, func() { a.phase = p }) }
+func (l *leaseTable) setPhase(a *attempt, p phase) { l.update(a, func() { a.phase = p }) }
 
 // remove drops an attempt that has ended or will never start. Callers hold mu.
-func (l *leases) remove(a *attempt) {
-	l.change(a, func() { a.gone = true })
+func (l *leaseTable) remove(a *attempt) {
+	l.update(a, func() { a.removed = true })
 	a.wakeStarter()
 	delete(l.attempts, a.Fence)
 }
 
 // end removes an attempt whose report is queued for the leader. If the attempt had lost its lease, end restarts the long poll to offer
 // the freed slot.
-func (l *leases) end(t task.Fence) {
+func (l *leaseTable) end(t task.Fence) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if a := l.attempts[t]; a != nil {
@@ -155,14 +159,15 @@ func (l *leases) end(t task.Fence) {
 	}
 }
 
-func (l *leases) reattach(h runner.Held, now task.Boot) {
+// reattach adds an attempt that the runner still has from before the node restarted.
+func (l *leaseTable) reattach(h runner.Held, now task.Boot) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.put(reattached(h, now))
+	l.put(reattachedAttempt(h, now))
 }
 
-// decline reports whether the node refuses new assignments, and returns the outcome to report for them. Callers hold mu.
-func (l *leases) decline() (o task.Outcome, declines bool) {
+// declineOutcome reports whether the node refuses new assignments, and returns the outcome to report for them. Callers hold mu.
+func (l *leaseTable) declineOutcome() (o task.Outcome, declines bool) {
 	switch {
 	case l.closing:
 		return task.Outcome{End: task.EndShutdown}, true
@@ -181,51 +186,54 @@ func diskOutcome(d task.DiskTrouble) task.Outcome {
 	return task.Outcome{End: task.EndDrained, Message: "the machine's disk " + d.String()}
 }
 
-// offer returns how many task slots the next long poll offers to the leader, and how long the poll may wait. The number includes
-// busy slots, because the leader subtracts this node's leases itself. It excludes slots whose tasks still run without a lease.
-func (l *leases) offer(now task.Boot) (want int, hold task.Millis) {
+// pollParams returns how many task slots the next long poll offers to the leader (want), and how long the poll may wait (hold). want includes
+// busy slots, because the leader subtracts this node's leases itself. It excludes slots whose tasks still run without a lease, and is 0 if the
+// node declines work.
+func (l *leaseTable) pollParams(now task.Boot) (want int, hold task.Millis) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, declines := l.decline(); !declines {
-		want = l.slots - len(l.where(func(a *attempt) bool { return a.fenced && a.takesSlot() }))
+	if _, declines := l.declineOutcome(); !declines {
+		want = l.slots - len(l.filterLocked(func(a *attempt) bool { return a.fenced && a.takesSlot() }))
 	}
-	return max(want, 0), l.short.hold(now)
+	return max(want, 0), l.shortest.pollWait(now)
 }
 
-// admit queues the attempts that the leader has assigned to this node. It skips duplicates, because the leader resends
-// assignments that may have been lost. If the node accepts no work, admit returns reports that give the shards back at once. If
-// the queue is full, admit ignores the remaining assignments, and their leases expire.
-func (l *leases) admit(as []task.Assignment, sent, now task.Boot, known func(task.Fence) bool) (taken, left int, declined []task.Report) {
+// admit queues the attempts that the leader has assigned to this node, and returns their number as queued. It skips fences that are in the table
+// or for which hasReport is true, because the leader resends assignments that may have been lost. If the node accepts no work, declined has
+// reports that give the shards back at once. ignored counts the assignments that did not fit into the queue; their leases expire. sent is when
+// the poll was sent.
+func (l *leaseTable) admit(as []task.Assignment, sent, now task.Boot, hasReport func(task.Fence) bool) (queued, ignored int, declined []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, a := range as {
-		if l.attempts[a.Fence] != nil || known(a.Fence) {
+		if l.attempts[a.Fence] != nil || hasReport(a.Fence) {
 			continue
 		}
-		if o, declines := l.decline(); declines {
+		if o, declines := l.declineOutcome(); declines {
 			declined = append(declined, notBegunReport(&a, o))
 			continue
 		}
 		waiting := l.counts.queued + max(l.counts.busy-l.slots, 0)
 		queueIsFull := waiting >= l.slots+task.MaxAhead(l.slots)
 		if !a.NoSlot && queueIsFull {
-			left++
+			ignored++
 			continue
 		}
 		at := newAttempt(a)
 		at.sent = sent
 		at.giveBackAt = now.Add(maxQueued)
-		at.giveUp = now.Add(a.FirstTTL.Duration())
+		at.startDeadline = now.Add(a.FirstTTL.Duration())
 		l.put(at)
-		l.short.note(a.FirstTTL, now)
-		taken++
+		l.shortest.observe(a.FirstTTL, now)
+		queued++
 	}
-	return taken, left, declined
+	return queued, ignored, declined
 }
 
-// registered gives up the leases that this node listed in its registration (held) but the leader did not confirm (keep). No new attempt
-// can arrive in between, because one goroutine both registers and accepts assignments.
-func (l *leases) registered(held, keep []task.Fence, now task.Boot) (stops []stopOrder) {
+// applyRegistration marks the node as registered. It fences the attempts that the node listed in its registration (held) but the leader did not
+// confirm (keep), and returns the orders that kill them. No new attempt can arrive in between, because one goroutine both registers and accepts
+// assignments.
+func (l *leaseTable) applyRegistration(held, keep []task.Fence, now task.Boot) (stops []stopOrder) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, t := range held {
@@ -237,9 +245,9 @@ func (l *leases) registered(held, keep []task.Fence, now task.Boot) (stops []sto
 	return stops
 }
 
-// report builds the report of an attempt whose process has exited. If the task asked to run later, that replaces the exit status. In a
-// broadcast with limited parallelism, turn is how long to delay the report in case the task is rebooting this machine.
-func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
+// buildReport returns the report of an attempt whose process has exited. If the task asked to run later, that replaces the exit status. In a
+// broadcast with limited parallelism, delay is how long to hold the report back in case the task is rebooting this machine.
+func (l *leaseTable) buildReport(e *runner.Exit) (r task.Report, delay time.Duration) {
 	r = endReport(&e.Assignment, e.Outcome)
 	r.Outputs = e.Outputs
 	r.Usage = e.Usage
@@ -271,13 +279,13 @@ func (l *leases) report(e *runner.Exit) (r task.Report, turn time.Duration) {
 		r.Outcome.Message = yieldOutcome().Message
 	}
 	if a.rolling && !a.fenced && r.Outcome.End != task.EndCancelled {
-		turn = min(rebootWait, a.ttl.Duration()/4)
+		delay = min(rebootWait, a.ttl.Duration()/4)
 	}
-	return r, turn
+	return r, delay
 }
 
-// setDeferred notes that a task asked to run later. It returns false if the attempt is gone.
-func (l *leases) setDeferred(t task.Fence, wait task.Millis) bool {
+// setDeferred records that a task asked to run again after wait. It returns false if the table has no attempt with fence t.
+func (l *leaseTable) setDeferred(t task.Fence, wait task.Millis) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[t]
@@ -287,14 +295,16 @@ func (l *leases) setDeferred(t task.Fence, wait task.Millis) bool {
 	return a != nil
 }
 
-func (l *leases) get(t task.Fence) *attempt {
+// get returns the attempt with fence t, or nil.
+func (l *leaseTable) get(t task.Fence) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.attempts[t]
 }
 
-// holder returns a running attempt and its deadlines, or nil if the attempt's lease has expired by this machine's clock.
-func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadlines) {
+// validAttempt returns a starting or running attempt and its deadlines. It returns nil if there is no such attempt, or if its lease is lost or
+// has expired by this machine's clock.
+func (l *leaseTable) validAttempt(x task.ExecutionID, now task.Boot) (*attempt, task.Deadlines) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if a := l.attempts[x.Fence()]; a != nil && a.live() && a.valid(now) {
@@ -304,11 +314,11 @@ func (l *leases) holder(x task.ExecutionID, now task.Boot) (*attempt, task.Deadl
 }
 
 // fences returns the fences of all attempts, unsorted.
-func (l *leases) fences() []task.Fence {
+func (l *leaseTable) fences() []task.Fence {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.AppendSeq(make([]task.Fence, 0, len(l.attempts)), maps.Keys(l.attempts))
 }
 
 // none reports whether no attempt matches.
-func (l *leases) none(match func(*attempt) bool) bool { return len(l.find(match)) == 0 }
+func (l *leaseTable) none(match func(*attempt) bool) bool { return len(l.filter(match)) == 0 }

@@ -23,38 +23,38 @@ const (
 	rebootWait = 5 * time.Second
 )
 
-// Leave prepares for a stop of the node. It stops tasks with a grace period of at most longest. If a restart may follow, keep says
-// which tasks would lose their work. Those and broadcast tasks keep running until their lease ends. So a task
-// that restarts its own node is neither killed nor run again. If a broadcast runs on a few machines at a time, the next machine
-// waits until this node has restarted or the lease has ended.
-func (w *Worker) Leave(ctx context.Context, longest task.Millis, keep Keep) error {
-	w.close(reportAfterRestart)
+// Leave prepares for a stop of the node: it accepts no more work, stops the tasks that should move, and waits for their reports. maxGrace caps
+// their grace period. Unless keep is KeepNone, the tasks that would lose their work and broadcast tasks keep running until their lease ends. So
+// a task that restarts its own node is neither killed nor run again. If a broadcast runs on a few machines at a time, the next machine waits
+// until this node has restarted or the lease has ended.
+func (w *Worker) Leave(ctx context.Context, maxGrace task.Millis, keep Keep) error {
+	w.stopAccepting(reportAfterRestart)
 	_ = w.signals.awaitFor(ctx, w.cfg.Clock, exitWait, w.mayExit)
 	if keep != KeepNone {
-		w.handOver(ctx, keep)
+		w.keepForRestart(ctx, keep)
 	}
 	mustStop := func(a *attempt) bool { return !a.survivesRestart }
-	w.stopper.halt(mustStop, task.StopShutdown, func(a *attempt) task.Millis { return min(ownGrace(a), longest) })
-	return w.awaitEnds(ctx, longest, w.tasksSettled, w.reporter.outbox.empty)
+	w.stopper.stopMatching(mustStop, task.StopShutdown, func(a *attempt) task.Millis { return min(stageGrace(a), maxGrace) })
+	return w.awaitEnds(ctx, maxGrace, w.onlySurvivorsLeft, w.reporter.outbox.empty)
 }
 
 // mayExit reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
-func (w *Worker) mayExit() bool { return w.tasksSettled() && w.reporter.outbox.empty() }
+func (w *Worker) mayExit() bool { return w.onlySurvivorsLeft() && w.reporter.outbox.empty() }
 
-// tasksSettled reports whether all remaining attempts can run on while the node restarts.
-func (w *Worker) tasksSettled() bool {
+// onlySurvivorsLeft reports whether every remaining attempt is marked to keep running while the node restarts, and still has its lease.
+func (w *Worker) onlySurvivorsLeft() bool {
 	return w.leases.none(func(a *attempt) bool { return !a.survivesRestart || a.fenced })
 }
 
-// handOver leaves attempts running during a restart of the node, and shortens their leases. It shortens the guard's deadlines
-// before it tells the leader, so that no task can outlive its lease if a message is lost.
-func (w *Worker) handOver(ctx context.Context, keep Keep) {
-	ready := map[task.Fence]readiness{}
+// keepForRestart marks the attempts that keep running while the node restarts, and shortens their leases to restartLease with one last renewal.
+// It shortens the guard's deadlines before it tells the leader, so that no task can outlive its lease if a message is lost.
+func (w *Worker) keepForRestart(ctx context.Context, keep Keep) {
+	traits := map[task.Fence]stopTraits{}
 	for _, t := range w.leases.fences() {
 		x := t.Execution()
-		ready[t] = readiness{fetches: w.cfg.Runner.Fetches(x), handlesSIGTERM: w.cfg.Runner.HandlesSIGTERM(x)}
+		traits[t] = stopTraits{downloading: w.cfg.Runner.Fetches(x), handlesSIGTERM: w.cfg.Runner.HandlesSIGTERM(x)}
 	}
-	short, fences := w.leases.handOver(keep, ready, w.cfg.Clock.Boot())
+	short, fences := w.leases.keepForRestart(keep, traits, w.cfg.Clock.Boot())
 	if len(short) == 0 {
 		return
 	}
@@ -64,14 +64,14 @@ func (w *Worker) handOver(ctx context.Context, keep Keep) {
 	w.cfg.Log.Info("tasks keep running while this node restarts", "attempts", len(short),
 		"stopped_in", short[0].deadlines.Term.Sub(w.cfg.Clock.Boot()).Round(time.Second))
 	req := &transport.RenewRequest{Incarnation: w.cfg.Incarnation, Fences: fences, Load: w.cfg.Load(), Most: restartLease}
-	_ = within(ctx, w.cfg.Clock, lastReportsTimeout, func(ctx context.Context) error {
+	_ = withTimeout(ctx, w.cfg.Clock, lastReportsTimeout, func(ctx context.Context) error {
 		for wait := slowBackoff(); ; {
 			reply, err := w.cfg.Control.Renew(ctx, req)
 			if err == nil {
 				for _, t := range reply.Lost {
-					w.stopper.lose(t)
+					w.stopper.fence(t)
 				}
-				w.stopper.obey(reply.Orders)
+				w.stopper.applyOrders(reply.Orders)
 			}
 			if err == nil || !retryable(err) || !async.WaitFor(ctx, w.cfg.Clock, wait.NextJittered(w.cfg.Clock), nil) {
 				return err
@@ -84,16 +84,17 @@ func (w *Worker) handOver(ctx context.Context, keep Keep) {
 // out a few seconds after the grace period, or after the last task if the leader refuses this node. Unacknowledged reports are sent after the next
 // start. The worker then accepts no work until Reopen is called.
 func (w *Worker) Shutdown(ctx context.Context, grace task.Millis) error {
-	w.close(reportAtOnce)
+	w.stopAccepting(reportAtOnce)
 	grace = max(grace, 0)
-	w.stopper.halt(everyAttempt, task.StopShutdown, func(*attempt) task.Millis { return grace })
+	w.stopper.stopMatching(everyAttempt, task.StopShutdown, func(*attempt) task.Millis { return grace })
 	ended := func() bool { return w.leases.none(everyAttempt) }
 	return w.awaitEnds(ctx, grace, ended, w.reporter.idle)
 }
 
-// awaitEnds waits until the stopped tasks have ended, and then until their reports are sent.
+// awaitEnds waits until ended reports that the stopped tasks have exited, and then until reported is true as well. It returns an error that
+// counts what is left after grace plus lastReportsTimeout, or earlier if the leader refuses this node.
 func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, ended, reported func() bool) error {
-	err := within(ctx, w.cfg.Clock, grace.Duration()+lastReportsTimeout, func(ctx context.Context) error {
+	err := withTimeout(ctx, w.cfg.Clock, grace.Duration()+lastReportsTimeout, func(ctx context.Context) error {
 		if !w.signals.await(ctx, ended) {
 			return context.Cause(ctx)
 		}
@@ -109,8 +110,8 @@ func (w *Worker) awaitEnds(ctx context.Context, grace task.Millis, ended, report
 // errRefused means that no report can be sent. The reports stay on the disk, and are sent after the next start.
 var errRefused = errors.New("the leader refuses this node")
 
-// awaitReports waits until done returns true. It gives up early only after a refusal: a leader that does not answer may be back soon,
-// and a report that is not sent makes finished work run again.
+// awaitReports waits until done returns true or ctx ends. It gives up early, with errRefused, only if the leader has refused this node's
+// registration: a leader that does not answer may be back soon, and an unsent report makes finished work run again.
 func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
 	for {
 		err := w.signals.awaitFor(ctx, w.cfg.Clock, lastReportsTimeout, done)
@@ -123,8 +124,9 @@ func (w *Worker) awaitReports(ctx context.Context, done func() bool) error {
 	}
 }
 
-// close stops accepting work. It restarts the long poll, so that the leader sends no more assignments.
-func (w *Worker) close(t rollingReports) {
+// stopAccepting makes the node decline new work, and restarts the long poll so that the leader sends no more assignments. t says when the
+// delayed reports of rolling broadcasts are sent from now on.
+func (w *Worker) stopAccepting(t rollingReports) {
 	w.leases.setClosing(true)
 	w.reporter.outbox.setRollingReports(t)
 	w.signals.changed.Notify()

@@ -121,7 +121,7 @@ func TestLeaveGrantsTheStopGrace(t *testing.T) {
 }
 
 // Once its tasks have ended, a stopping node waits for a leader that is away, but not for one that refuses it.
-func TestStopWaitsOnlyForALeaderThatCanListen(t *testing.T) {
+func TestStopWaitsForAnAbsentLeaderButNotAfterARefusal(t *testing.T) {
 	stops := map[string]func(*Worker) error{
 		"restart":  func(w *Worker) error { return w.Leave(context.Background(), task.Minute, KeepUnlessHandling) },
 		"stop":     func(w *Worker) error { return w.Leave(context.Background(), task.Minute, KeepNone) },
@@ -192,7 +192,7 @@ func TestLateRenewalKeepsShortenedDeadlines(t *testing.T) {
 		l.runs(n, 1)
 		l.confirmed(1)
 		n.set(func(w *faultyLink) { w.minDelay = 700 * time.Millisecond })
-		n.w.renewals.all(n.Boot())
+		n.w.renewals.renewAllNow(n.Boot())
 		n.w.signals.renew.send()
 		l.sleep(10 * time.Millisecond)
 		n.leave(t, true)

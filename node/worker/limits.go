@@ -30,41 +30,42 @@ const (
 	maxStarters = 16
 	// minHeartbeat is the shortest time between renewals. It prevents a busy loop if lease terms are invalid.
 	minHeartbeat = 20 * time.Millisecond
-	// maxFlights limits the number of unanswered renewal requests. A further request cancels the oldest one.
-	maxFlights = 4
+	// maxRenewalsInFlight limits the number of unanswered renewal requests. A further request cancels the oldest one.
+	maxRenewalsInFlight = 4
 	// The worker still accepts a late response to a lease renewal for lateFactor times the request's timeout.
 	lateFactor = 4
 
-	// For watchStartsFor after a task has started, a poll waits only startHold. Each poll carries the load since the previous one, from which
+	// For fastPollPeriod after a task has started, a poll waits only fastPollWait. Each poll carries the load since the previous one, from which
 	// the leader learns whether the new tasks compute or wait.
-	startHold      = task.Second
-	watchStartsFor = 2500 * time.Millisecond
+	fastPollWait   = task.Second
+	fastPollPeriod = 2500 * time.Millisecond
 
-	maxHold         = 10 * task.Second // how long a long poll waits for work, unless a short lease was granted recently
-	minHold         = task.Second / 10
-	forgetShort     = 10 * time.Minute
-	pollMargin      = 4 * time.Second // a poll times out this long after the leader should have answered it
-	registerTimeout = 10 * time.Second
-	reportTimeout   = 5 * time.Second
-	specTimeout     = 5 * time.Second
+	maxPollWait         = 10 * task.Second // how long a long poll waits for work, unless a short lease was granted recently
+	minPollWait         = task.Second / 10
+	shortestLeaseWindow = 10 * time.Minute
+	pollMargin          = 4 * time.Second // a poll times out this long after the leader should have answered it
+	registerTimeout     = 10 * time.Second
+	reportTimeout       = 5 * time.Second
+	specTimeout         = 5 * time.Second
 	// lastReportsTimeout is the extra time that a stopping node has to tell the leader how its tasks ended.
 	lastReportsTimeout = 5 * time.Second
 
-	maxReports       = 1024    // maximum number of reports in one request
-	maxReportBytes   = 1 << 20 // approximate maximum size of the reports in one request
-	maxReportFlights = 2
-	maxOutbox        = 4096 // maximum number of unacknowledged reports; further ones wait in the runner
+	maxReports         = 1024    // maximum number of reports in one request
+	maxReportBytes     = 1 << 20 // approximate maximum size of the reports in one request
+	maxBatchesInFlight = 2
+	maxOutbox          = 4096 // maximum number of unacknowledged reports; further ones wait in the runner
 
 	maxSpecs     = 64       // maximum number of cached job specs
 	maxSpecBytes = 16 << 20 // maximum JSON size of the cached specs; the newest spec is always kept
 
 )
 
-// fastBackoff and slowBackoff return the delays between retries of calls to the leader.
+// fastBackoff returns a backoff for calls to the leader that grows from 50 ms to 1 s.
 func fastBackoff() async.Backoff {
 	return async.Backoff{First: 50 * time.Millisecond, Limit: time.Second}
 }
 
+// slowBackoff returns a backoff for calls to the leader that grows from 100 ms to 2 s.
 func slowBackoff() async.Backoff {
 	return async.Backoff{First: 100 * time.Millisecond, Limit: 2 * time.Second}
 }

@@ -19,14 +19,14 @@ const (
 	lastCopyTimeout = 2 * time.Second  // timeout for the final copy of the logs when the node stops
 	copySpeed       = 2 << 20          // maximum bytes per second for copying logs
 	copyBytes       = 1 << 20          // maximum bytes of logs in one request
-	maxCopied       = 1000             // maximum number of complete logs that wait to be copied; the oldest is dropped
+	maxEndedLogs    = 1000             // maximum number of complete logs that wait to be copied; the oldest is dropped
 )
 
 // logCopier copies the logs of tasks to a backup machine, so that users can read them when this machine is off. The leader chooses the
 // backup machine. New output is sent periodically, and at once when an attempt ends.
 type logCopier struct {
 	cfg    *Config
-	leases *leases
+	leases *leaseTable
 	wake   signal
 
 	mu      sync.Mutex
@@ -40,7 +40,7 @@ type logCopier struct {
 	nextCopy time.Duration // when the logs of running attempts are copied next, by Clock.Awake
 }
 
-func newLogCopier(c *Config, l *leases) *logCopier {
+func newLogCopier(c *Config, l *leaseTable) *logCopier {
 	return &logCopier{cfg: c, leases: l, wake: newSignal(), short: map[task.ExecutionID]task.LogPart{}}
 }
 
@@ -51,6 +51,7 @@ func (c *logCopier) backup() (id task.NodeID, refused bool) {
 	return c.to, c.refused
 }
 
+// setBackup sets the machine that receives the log copies; "" means none. A change clears the refusal and wakes the copier.
 func (c *logCopier) setBackup(id task.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -60,11 +61,12 @@ func (c *logCopier) setBackup(id task.NodeID) {
 	}
 }
 
+// attemptEnded queues the log of an ended attempt for copying in the background. Beyond maxEndedLogs, the oldest entry is dropped.
 func (c *logCopier) attemptEnded(x task.ExecutionID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ended = append(c.ended, x)
-	c.ended = c.ended[max(len(c.ended)-maxCopied, 0):]
+	c.ended = c.ended[max(len(c.ended)-maxEndedLogs, 0):]
 	c.wake.send()
 }
 
@@ -75,20 +77,20 @@ func (c *logCopier) run(ctx context.Context) {
 	}
 	for ctx.Err() == nil {
 		rest := copyPause
-		if !c.copy(ctx, c.todo(c.cfg.Clock.Awake())) {
+		if !c.copy(ctx, c.dueLogs(c.cfg.Clock.Awake())) {
 			rest = copyEvery
 		}
 		if async.WaitFor(ctx, c.cfg.Clock, rest, nil) {
-			async.WaitFor(ctx, c.cfg.Clock, c.idle(), c.wake)
+			async.WaitFor(ctx, c.cfg.Clock, c.untilNextCopy(), c.wake)
 		}
 	}
 	last, cancel := transport.WithTimeout(context.WithoutCancel(ctx), c.cfg.Clock, lastCopyTimeout)
 	defer cancel()
-	c.copy(last, c.todo(c.nextCopy))
+	c.copy(last, c.dueLogs(c.nextCopy))
 }
 
-// idle returns how long the log copier may wait before the next copy is due.
-func (c *logCopier) idle() time.Duration {
+// untilNextCopy returns how long the log copier may wait before the next copy is due.
+func (c *logCopier) untilNextCopy() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.to == "" || len(c.ended) == 0 && c.leases.none((*attempt).live) {
@@ -97,8 +99,9 @@ func (c *logCopier) idle() time.Duration {
 	return max(c.nextCopy-c.cfg.Clock.Awake(), 0)
 }
 
-// todo returns the attempts whose logs are due to be copied to the backup machine.
-func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
+// dueLogs returns the attempts whose logs must be copied now: all ended ones, and every copyEvery the running ones too. It schedules the next
+// periodic copy, and resets the copy offsets if the backup machine has changed.
+func (c *logCopier) dueLogs(now time.Duration) []task.ExecutionID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.to != c.sender.to {
@@ -107,13 +110,13 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 	if c.to == "" {
 		return nil
 	}
-	if len(c.sender.copied) > 2*maxCopied { // safe, because the backup machine reports how much of each log it has
+	if len(c.sender.copied) > 2*maxEndedLogs { // safe, because the backup machine reports how much of each log it has
 		clear(c.sender.copied)
 	}
 	list := slices.Clone(c.ended)
 	if now >= c.nextCopy {
 		c.nextCopy = now + copyEvery
-		for _, a := range c.leases.find((*attempt).live) {
+		for _, a := range c.leases.filter((*attempt).live) {
 			list = append(list, a.Execution())
 		}
 	}
@@ -122,22 +125,23 @@ func (c *logCopier) todo(now time.Duration) []task.ExecutionID {
 
 // copy sends the new output of some attempts to the backup machine. It returns false if a request fails.
 func (c *logCopier) copy(ctx context.Context, todo []task.ExecutionID) bool {
-	ok := c.sender.send(ctx, todo, c.complete)
+	ok := c.sender.send(ctx, todo, c.markCopied)
 	if len(todo) > 0 && ctx.Err() == nil {
-		c.note(c.sender.to, !ok)
+		c.setRefused(c.sender.to, !ok)
 	}
 	return ok
 }
 
-// note records whether the backup machine refused the task logs. If it did, the leader chooses another machine at the next poll.
-func (c *logCopier) note(to task.NodeID, refused bool) {
+// setRefused records whether the last request to backup machine to has failed. After a failure, the leader chooses another machine at the next
+// poll. A failure of a former backup machine does not count.
+func (c *logCopier) setRefused(to task.NodeID, refused bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refused = refused && c.to == to
 }
 
-// complete records that an attempt's output so far has been copied.
-func (c *logCopier) complete(x task.ExecutionID) {
+// markCopied removes an ended attempt from the copy queue, because its whole log is copied. It does nothing for a running attempt.
+func (c *logCopier) markCopied(x task.ExecutionID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if i := slices.Index(c.ended, x); i >= 0 {
@@ -146,7 +150,7 @@ func (c *logCopier) complete(x task.ExecutionID) {
 	}
 }
 
-// logSender sends logs to one machine.
+// logSender sends logs to one machine incrementally, and remembers the offset up to which each log is copied.
 type logSender struct {
 	cfg    *Config
 	to     task.NodeID
@@ -154,7 +158,8 @@ type logSender struct {
 	speed  int // in bytes per second; 0 for no limit
 }
 
-// send sends the new output of some attempts, and calls complete for each whose output so far is copied. It returns false if a request fails.
+// send copies the new output of the attempts in todo, in requests of at most copyBytes and within the rate limit. It calls complete for each
+// attempt that has no output left to copy. It returns false if a request fails or ctx ends.
 func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete func(task.ExecutionID)) bool {
 	for len(todo) > 0 {
 		q := &transport.CopyLogRequest{}
@@ -198,10 +203,11 @@ func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete 
 	return true
 }
 
-// call sends parts of logs, and returns the size of the copied file for each.
+// call sends one request with parts of logs to the backup machine. For each part it returns how many bytes of that log file the backup machine
+// now has. ok is false if the request fails.
 func (c *logSender) call(ctx context.Context, q *transport.CopyLogRequest, timeout time.Duration) (sizes []int64, ok bool) {
 	var reply transport.CopyLogReply
-	err := untilStalled(ctx, c.cfg.Clock, timeout, func(ctx context.Context) error {
+	err := withStallTimeout(ctx, c.cfg.Clock, timeout, func(ctx context.Context) error {
 		return c.cfg.Caller.Call(ctx, c.to, transport.MethodCopyLog, q, &reply)
 	})
 	if err != nil || len(reply.Sizes) != len(q.Parts) {

@@ -64,7 +64,7 @@ func copies(t *testing.T, f func(*copyCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &copyCluster{t: t, stores: &copyStores{dir: stores, off: map[task.NodeID]bool{}}, clock: memnet.NewClock(), logs: dir}
 		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), Logs: &output.Folder{Dir: dir}, Caller: l.stores}
-		l.logCopier = newLogCopier(cfg, newLeases(&link{}, nil, newSignal()))
+		l.logCopier = newLogCopier(cfg, newLeaseTable(&leaderLink{}, nil, newSignal()))
 		ctx, stop := context.WithCancel(t.Context())
 		var ended sync.WaitGroup
 		ended.Go(func() { l.run(ctx) })
@@ -130,7 +130,7 @@ func TestOutputIsCopiedWhileItIsWritten(t *testing.T) {
 }
 
 // If the machine with the log copies is lost, its replacement gets the full logs of running tasks and of those that ended meanwhile.
-func TestLostSecondMachineIsReplaced(t *testing.T) {
+func TestLostBackupMachineIsReplaced(t *testing.T) {
 	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		w, short := l.starts(1), l.starts(2)

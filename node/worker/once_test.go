@@ -31,13 +31,13 @@ func TestATaskThatStartsOnceOutlivesARestartOfItsNode(t *testing.T) {
 }
 
 func TestOnlyAnAttemptWithoutAProcessIsReportedAsNotBegun(t *testing.T) {
-	l := newLeases(&link{}, nil, nil)
+	l := newLeaseTable(&leaderLink{}, nil, nil)
 	for fence, phase := range []phase{phaseQueued, phasePreparing, phaseConfirming, phaseStarting, phaseRunning} {
 		a := newAttempt(task.Assignment{Fence: task.Fence(fence)})
 		a.phase = phase
 		l.put(a)
 	}
-	_, ends := l.halt(everyAttempt, task.StopDrain, ownGrace, 0)
+	_, ends := l.stopMatching(everyAttempt, task.StopDrain, stageGrace, 0)
 	if len(ends) != 3 {
 		t.Fatalf("%+v", ends)
 	}
@@ -47,19 +47,19 @@ func TestOnlyAnAttemptWithoutAProcessIsReportedAsNotBegun(t *testing.T) {
 		}
 	}
 	for _, notBegun := range []bool{false, true} {
-		if r, _ := l.report(&runner.Exit{NotBegun: notBegun}); r.NotBegun != notBegun {
+		if r, _ := l.buildReport(&runner.Exit{NotBegun: notBegun}); r.NotBegun != notBegun {
 			t.Errorf("the runner says %v, but the report is %+v", notBegun, r)
 		}
 	}
 }
 
 func TestDeferralKeepsTheExitCodeOfATaskThatStartsOnce(t *testing.T) {
-	l := newLeases(&link{}, nil, nil)
+	l := newLeaseTable(&leaderLink{}, nil, nil)
 	a := newAttempt(task.Assignment{Fence: 1})
 	a.startsOnce = true
 	l.put(a)
 	l.setDeferred(1, task.Minute)
-	r, _ := l.report(&runner.Exit{Assignment: a.Assignment, Outcome: task.Outcome{End: task.EndExited, ExitCode: 3}})
+	r, _ := l.buildReport(&runner.Exit{Assignment: a.Assignment, Outcome: task.Outcome{End: task.EndExited, ExitCode: 3}})
 	if r.Outcome.End != task.EndDeferred || r.Outcome.ExitCode != 3 {
 		t.Errorf("%+v", r.Outcome)
 	}

@@ -17,8 +17,8 @@ import (
 // survive a restart of the node.
 type outbox struct {
 	mu      sync.Mutex
-	waiting []*delivery // reports that are not part of a request in flight
-	all     map[task.Fence]*delivery
+	waiting []*pendingReport // reports that are not part of a request in flight
+	all     map[task.Fence]*pendingReport
 	rolling rollingReports
 }
 
@@ -32,33 +32,34 @@ const (
 	reportAtOnce                             // send the report at once, because the node will not be back soon
 )
 
-// delivery is a report that waits for the leader's acknowledgement. Only the goroutine that sends it may change its flags.
-type delivery struct {
-	report      task.Report
-	recorded    bool // the runner has stored on disk how the attempt ended
-	stored      bool // the worker has written this report, or the task's defer request, to disk
-	alone       bool // the leader refused a group with this report, so it is retried alone
-	unstarted   bool // the attempt waited too long for a slot; such reports are sent apart from others
-	retry       async.Backoff
-	gatherUntil time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
-	ready       time.Duration // earliest time for the next retry, by Clock.Awake
-	heldUntil   time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
+// pendingReport is a report that waits for the leader's acknowledgement. Only the goroutine that sends it may change its flags.
+type pendingReport struct {
+	report        task.Report
+	hasExitRecord bool // the runner has stored on disk how the attempt ended
+	stored        bool // the worker has written this report, or the task's defer request, to disk
+	sendAlone     bool // the leader refused a group with this report, so it is retried alone
+	noSlot        bool // the attempt waited too long for a slot; such reports are sent apart from others
+	retry         async.Backoff
+	lingerUntil   time.Duration // until then, by Clock.Awake, the report is sent only together with one that cannot wait
+	retryAt       time.Duration // earliest time for the next retry, by Clock.Awake
+	heldUntil     time.Duration // the report is delayed until then, in case the task reboots the machine; 0 for no delay
 
 	leftovers runner.Leftovers // the programs that wait for the leader to accept this success; usually nil
-	unsaved   runner.Unsaved   // the files of a cancelled task, which the keeper gets after the answer; usually nil
+	unsaved   runner.Unsaved   // the files of a cancelled task, which the fileSaver gets after the answer; usually nil
 }
 
-func newOutbox() *outbox { return &outbox{all: map[task.Fence]*delivery{}} }
+func newOutbox() *outbox { return &outbox{all: map[task.Fence]*pendingReport{}} }
 
-// add queues a report for the leader, unless the attempt already has one. recorded says whether the runner has stored how the
-// attempt ended. If heldUntil is not 0, the report is delayed until Clock.Awake reaches that time.
-func (o *outbox) add(r task.Report, recorded bool, heldUntil time.Duration) {
-	o.insert(&delivery{report: r, recorded: recorded, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), heldUntil: heldUntil})
+// add queues a report for the leader, unless the attempt already has one. hasExitRecord says whether the runner has stored how the attempt
+// ended. If heldUntil is not 0, the report is delayed until Clock.Awake reaches that time.
+func (o *outbox) add(r task.Report, hasExitRecord bool, heldUntil time.Duration) {
+	o.insert(&pendingReport{report: r, hasExitRecord: hasExitRecord, stored: r.Outcome.End == task.EndDeferred, retry: slowBackoff(), heldUntil: heldUntil})
 }
 
-// gather queues the report of a success that may wait for others until the given time. It reports whether it is the first to wait.
-func (o *outbox) gather(r task.Report, until time.Duration) (first bool) {
-	return o.insert(&delivery{report: r, recorded: true, retry: slowBackoff(), gatherUntil: until})
+// addLingering queues the report of a success, and lets it wait until the given time to be batched with others. It returns true if no other
+// report was lingering, so that the caller must wake the sender.
+func (o *outbox) addLingering(r task.Report, until time.Duration) (first bool) {
+	return o.insert(&pendingReport{report: r, hasExitRecord: true, retry: slowBackoff(), lingerUntil: until})
 }
 
 // setRollingReports sets when to report the end of tasks whose stage runs on all machines, a few at a time.
@@ -80,8 +81,9 @@ func (o *outbox) empty() bool {
 	return true
 }
 
-// insert queues a report unless its attempt has one. It reports whether no other report was waiting to be sent together with later ones.
-func (o *outbox) insert(e *delivery) (first bool) {
+// insert queues a report, unless its attempt already has one. It truncates the message and the output tail, and drops the outputs unless the
+// task exited by itself. It returns false only if the report joins others that are lingering for a batch, for which the sender is awake already.
+func (o *outbox) insert(e *pendingReport) (first bool) {
 	r := &e.report
 	r.Outcome.Message = clip.ValidBytes(paste.Plain(r.Outcome.Message), task.MaxMessageLength)
 	r.Outcome.Tail = r.Outcome.Tail[max(0, len(r.Outcome.Tail)-task.MaxTailBytes):]
@@ -93,37 +95,40 @@ func (o *outbox) insert(e *delivery) (first bool) {
 	if o.all[r.Fence] != nil {
 		return true
 	}
-	first = !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gatherUntil > 0 })
+	first = !slices.ContainsFunc(o.waiting, func(e *pendingReport) bool { return e.lingerUntil > 0 })
 	o.all[r.Fence] = e
 	o.waiting = append(o.waiting, e)
 	return first
 }
 
+// has reports whether the attempt with fence t has an unacknowledged report.
 func (o *outbox) has(t task.Fence) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.all[t] != nil
 }
 
+// len returns the number of unacknowledged reports, including those in flight.
 func (o *outbox) len() int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return len(o.all)
 }
 
+// fences returns the fences of all unacknowledged reports, unsorted.
 func (o *outbox) fences() []task.Fence {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.AppendSeq(make([]task.Fence, 0, len(o.all)), maps.Keys(o.all))
 }
 
-// take returns the reports that are due to be sent, as many as fit into one request. If no report is due, wait is the time until
-// the next one is. wait is negative if there is no report to wait for.
-func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration) {
+// takeBatch dequeues the reports that are due to be sent, as many as fit into one request. They stay in the outbox until drop is called. If no
+// report is due, wait is the time until the next one is, or negative if there is no report to wait for.
+func (o *outbox) takeBatch(now time.Duration) (batch []*pendingReport, wait time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if len(o.waiting) > 0 && !slices.ContainsFunc(o.waiting, func(e *delivery) bool { return e.gatherUntil <= now }) {
-		return nil, o.waiting[0].gatherUntil - now
+	if len(o.waiting) > 0 && !slices.ContainsFunc(o.waiting, func(e *pendingReport) bool { return e.lingerUntil <= now }) {
+		return nil, o.waiting[0].lingerUntil - now
 	}
 	wait = -1
 	bytes := 0
@@ -133,12 +138,12 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 			rest = append(rest, e)
 			continue
 		}
-		ready := e.ready
+		ready := e.retryAt
 		if o.rolling == reportAfterDelay {
 			ready = max(ready, e.heldUntil)
 		}
-		needsOwnRequest := len(group) > 0 && e.staysApartFrom(group[0])
-		full := len(group) == maxReports || bytes >= maxReportBytes || needsOwnRequest
+		needsOwnRequest := len(batch) > 0 && e.cannotBatchWith(batch[0])
+		full := len(batch) == maxReports || bytes >= maxReportBytes || needsOwnRequest
 		switch left := ready - now; {
 		case left > 0 && (wait < 0 || left < wait):
 			wait = left
@@ -146,22 +151,22 @@ func (o *outbox) take(now time.Duration) (group []*delivery, wait time.Duration)
 		case left > 0 || full:
 			rest = append(rest, e)
 		default:
-			group = append(group, e)
-			bytes += size(&e.report)
+			batch = append(batch, e)
+			bytes += reportSize(&e.report)
 		}
 	}
 	clear(o.waiting[len(rest):])
 	o.waiting = rest
-	return group, wait
+	return batch, wait
 }
 
 // requeue schedules reports for a retry. Each has its own backoff, so that a failing report does not delay the others.
-func (o *outbox) requeue(es []*delivery, clock task.Clock) {
+func (o *outbox) requeue(es []*pendingReport, clock task.Clock) {
 	now := clock.Awake()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range es {
-		e.ready = now + e.retry.NextJittered(clock)
+		e.retryAt = now + e.retry.NextJittered(clock)
 	}
 	o.waiting = append(o.waiting, es...)
 }
@@ -171,12 +176,13 @@ func (o *outbox) resetBackoff() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range o.waiting {
-		e.ready = 0
+		e.retryAt = 0
 		e.retry.Reset()
 	}
 }
 
-func (o *outbox) drop(es []*delivery) {
+// drop removes reports that the leader has acknowledged or permanently refused.
+func (o *outbox) drop(es []*pendingReport) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, e := range es {
@@ -184,8 +190,8 @@ func (o *outbox) drop(es []*delivery) {
 	}
 }
 
-// size returns about how many bytes the report of an ended attempt takes in a request.
-func size(r *task.Report) int {
+// reportSize returns about how many bytes the report of an ended attempt takes in a request.
+func reportSize(r *task.Report) int {
 	n := 100 + len(r.Outcome.Message) + len(r.Outcome.Tail)
 	for _, kv := range r.Outputs {
 		n += len(kv.Name) + len(kv.Value)
@@ -193,7 +199,7 @@ func size(r *task.Report) int {
 	return n
 }
 
-// staysApartFrom reports whether two reports cannot be sent in one request.
-func (d *delivery) staysApartFrom(other *delivery) bool {
-	return d.alone || other.alone || d.unstarted != other.unstarted
+// cannotBatchWith reports whether two reports cannot be sent in one request.
+func (d *pendingReport) cannotBatchWith(other *pendingReport) bool {
+	return d.sendAlone || other.sendAlone || d.noSlot != other.noSlot
 }

@@ -161,7 +161,7 @@ func TestReportsAreSentInGroups(t *testing.T) {
 		}
 		w.signals.report.send()
 		l.until(time.Minute, "all but the bad one are settled", func() bool { return w.reporter.outbox.len() == 0 })
-		if c.top != maxReportFlights || c.sizes[0] != maxReports {
+		if c.top != maxBatchesInFlight || c.sizes[0] != maxReports {
 			t.Errorf("%d at once, groups %v", c.top, c.sizes)
 		}
 		// The reports fill three groups and part of a fourth. One group is refused, and its reports are retried one by one.
@@ -200,7 +200,7 @@ func TestGroupsOfReportsHaveASizeLimit(t *testing.T) {
 	for i := range 40 {
 		o.add(task.Report{Fence: task.Fence(i + 1), Outcome: task.Outcome{End: task.EndExited}, Outputs: big}, true, 0)
 	}
-	if got, _ := o.take(0); len(got) != 18 {
+	if got, _ := o.takeBatch(0); len(got) != 18 {
 		t.Errorf("a group of %d reports of 60 KB", len(got))
 	}
 	o.add(task.Report{Fence: 50, Outcome: task.Outcome{End: task.EndSignal, Message: strings.Repeat("ä", 400), Tail: strings.Repeat("t", 5<<10)}, Outputs: big}, true, 0)
@@ -278,7 +278,7 @@ func TestUnknownStoreRecordsAreRemoved(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.bareNode(1, 1, endless)
 		n.store.data = map[string][]byte{"defer/1f": []byte("5"), "defer/x": nil, "what/1": nil, "report/2": []byte("{")}
-		n.store.data[noteKey(3)] = wire.Append(nil, &task.Report{Fence: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // a record of an unknown attempt
+		n.store.data[reportKey(3)] = wire.Append(nil, &task.Report{Fence: 3, Outcome: task.Outcome{End: task.EndDeferred}}) // a record of an unknown attempt
 		n.start()
 		l.until(time.Second, "removed", func() bool { n.store.mu.Lock(); defer n.store.mu.Unlock(); return len(n.store.data) == 0 })
 	})

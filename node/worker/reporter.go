@@ -18,10 +18,10 @@ import (
 // reporter sends the reports of ended attempts to the leader, and repeats each until it is acknowledged.
 type reporter struct {
 	*shared
-	outbox *outbox
-	notes  notes
-	copier *logCopier
-	keeper *keeper
+	outbox    *outbox
+	disk      reportStore
+	copier    *logCopier
+	fileSaver *fileSaver
 }
 
 // collect queues a report for each attempt that the runner has finished. It pauses while the outbox is full, which is safe because the
@@ -34,12 +34,12 @@ func (r *reporter) collect(ctx context.Context) {
 		select {
 		case e := <-exits:
 			if long := r.copier.queueEndedLog(&e); !long {
-				r.ended(&e)
+				r.queueExit(&e)
 				continue
 			}
 			copies.Go(func() {
 				r.copier.copyNow(ctx, e.Assignment.Execution())
-				r.ended(&e)
+				r.queueExit(&e)
 			})
 		case <-ctx.Done():
 			return
@@ -47,62 +47,63 @@ func (r *reporter) collect(ctx context.Context) {
 	}
 }
 
-// ended queues the report of an attempt whose process has exited.
-func (r *reporter) ended(e *runner.Exit) {
-	report, turn := r.leases.report(e)
-	heldUntil := turn
-	if turn > 0 {
+// queueExit queues the report of an attempt whose process has exited, and frees the attempt's slot. On a busy node, the report of a success
+// lingers briefly to be batched.
+func (r *reporter) queueExit(e *runner.Exit) {
+	report, delay := r.leases.buildReport(e)
+	heldUntil := delay
+	if delay > 0 {
 		heldUntil += r.cfg.Clock.Awake()
 	}
-	hurry := true
+	wakeSender := true
 	switch o := &report.Outcome; {
 	case e.NoSlot:
-		r.outbox.insert(&delivery{report: report, recorded: true, unstarted: true, retry: slowBackoff()})
+		r.outbox.insert(&pendingReport{report: report, hasExitRecord: true, noSlot: true, retry: slowBackoff()})
 	case report.FilesFollow:
 		isStored := o.End == task.EndDeferred
-		r.outbox.insert(&delivery{report: report, recorded: true, stored: isStored, retry: slowBackoff(), heldUntil: heldUntil, unsaved: e.Unsaved})
+		r.outbox.insert(&pendingReport{report: report, hasExitRecord: true, stored: isStored, retry: slowBackoff(), heldUntil: heldUntil, unsaved: e.Unsaved})
 	case e.Leftovers != nil && o.End == task.EndExited:
-		r.outbox.insert(&delivery{report: report, recorded: true, retry: slowBackoff(), heldUntil: heldUntil, leftovers: e.Leftovers})
-	case turn == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.hasSpareWork():
-		hurry = r.outbox.gather(report, r.cfg.Clock.Awake()+gatherFor)
+		r.outbox.insert(&pendingReport{report: report, hasExitRecord: true, retry: slowBackoff(), heldUntil: heldUntil, leftovers: e.Leftovers})
+	case delay == 0 && o.End == task.EndExited && o.ExitCode == 0 && r.leases.hasSpareWork():
+		wakeSender = r.outbox.addLingering(report, r.cfg.Clock.Awake()+reportLinger)
 	default:
 		r.outbox.add(report, true, heldUntil)
 	}
 	if r.cfg.debugEnabled() {
 		r.cfg.Log.Debug("attempt ended", attrs(&e.Assignment, "end", report.Outcome.String())...)
 	}
-	r.finished(report.Fence, hurry)
+	r.freeSlot(report.Fence, wakeSender)
 }
 
-// finish queues the reports of attempts that ended before their process was started.
-func (r *reporter) finish(reports ...task.Report) {
+// queueUnstarted queues the reports of attempts that ended before their process was started, and frees their slots.
+func (r *reporter) queueUnstarted(reports ...task.Report) {
 	for _, x := range reports {
 		r.outbox.add(x, false, 0)
-		r.finished(x.Fence, true)
+		r.freeSlot(x.Fence, true)
 	}
 }
 
 // giveBack queues the reports of attempts that have waited too long for a slot.
 func (r *reporter) giveBack(reports []task.Report) {
 	for _, x := range reports {
-		r.outbox.insert(&delivery{report: x, unstarted: true, retry: slowBackoff()})
-		r.finished(x.Fence, true)
+		r.outbox.insert(&pendingReport{report: x, noSlot: true, retry: slowBackoff()})
+		r.freeSlot(x.Fence, true)
 	}
 }
 
-// finished frees the slot of an ended attempt. Its report must already be in the outbox. Otherwise a poll could omit the lease, and the
-// leader would send the assignment again. wake says whether the sender of reports must look at the outbox.
-func (r *reporter) finished(t task.Fence, wake bool) {
+// freeSlot removes an ended attempt from the lease table, and wakes the starter. wakeSender also wakes the goroutine that sends reports. The
+// report must already be in the outbox. Otherwise a poll could omit the lease, and the leader would send the assignment again.
+func (r *reporter) freeSlot(t task.Fence, wakeSender bool) {
 	r.leases.end(t)
-	if wake {
+	if wakeSender {
 		r.signals.report.send()
 	}
 	r.signals.start.send()
 	r.signals.changed.Notify()
 }
 
-// known returns the sorted fences of this node's attempts and unacknowledged reports.
-func (r *reporter) known() []task.Fence {
+// heldFences returns the sorted fences of this node's attempts and unacknowledged reports.
+func (r *reporter) heldFences() []task.Fence {
 	// Read the leases first. An ending attempt queues its report before it drops its lease, so none is missed.
 	all := append(r.leases.fences(), r.outbox.fences()...)
 	slices.Sort(all)
@@ -112,34 +113,34 @@ func (r *reporter) known() []task.Fence {
 // idle reports whether no attempt runs and all reports are acknowledged.
 func (r *reporter) idle() bool { return r.leases.none(everyAttempt) && r.outbox.len() == 0 }
 
-// run sends the reports of ended attempts to the leader in groups, with at most two requests in flight. Reports that arrive
-// meanwhile form the next group, so groups grow with the load and need no timer.
+// run sends the reports of ended attempts to the leader in batches until ctx ends, with at most two requests in flight. Reports that arrive
+// meanwhile form the next batch, so batches grow with the load and need no timer.
 func (r *reporter) run(ctx context.Context) {
 	var sends sync.WaitGroup
 	defer sends.Wait()
-	free := make(chan struct{}, maxReportFlights)
+	free := make(chan struct{}, maxBatchesInFlight)
 	for {
 		select {
 		case free <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
-		group := r.nextGroup(ctx)
-		if group == nil {
+		batch := r.nextBatch(ctx)
+		if batch == nil {
 			return
 		}
-		sends.Go(func() { r.send(ctx, group, func() { <-free }) })
+		sends.Go(func() { r.send(ctx, batch, func() { <-free }) })
 	}
 }
 
-// nextGroup waits for reports to send; nil means that ctx has ended. It also waits until the node has registered, because the registration
-// lists the waiting reports.
-func (r *reporter) nextGroup(ctx context.Context) []*delivery {
+// nextBatch blocks until reports are due, and returns them; nil means that ctx has ended. It also waits until the node has registered, because
+// the registration lists the waiting reports.
+func (r *reporter) nextBatch(ctx context.Context) []*pendingReport {
 	for ctx.Err() == nil {
 		if r.link.registered.Load() {
-			group, wait := r.outbox.take(r.cfg.Clock.Awake())
-			if len(group) > 0 {
-				return group
+			batch, wait := r.outbox.takeBatch(r.cfg.Clock.Awake())
+			if len(batch) > 0 {
+				return batch
 			}
 			if wait >= 0 {
 				async.WaitFor(ctx, r.cfg.Clock, wait, r.signals.report)
@@ -151,39 +152,41 @@ func (r *reporter) nextGroup(ctx context.Context) []*delivery {
 	return nil
 }
 
-// send sends one group of reports and requeues those that need a retry. If the leader refuses the whole group, each report is retried
-// alone, so that a bad report does not block the others. send calls answered as soon as the request returns, so that the next group does
-// not wait for the disk.
-func (r *reporter) send(ctx context.Context, group []*delivery, answered func()) {
-	r.copier.copyShort(ctx, group)
-	codes, err := r.call(ctx, group)
+// send sends one batch of reports and requeues those that need a retry. If the leader refuses the whole batch, each report is retried alone, so
+// that a bad report does not block the others. send calls answered as soon as the request returns, so that the next batch does not wait for the
+// disk.
+func (r *reporter) send(ctx context.Context, batch []*pendingReport, answered func()) {
+	r.copier.copyShort(ctx, batch)
+	codes, err := r.call(ctx, batch)
 	answered()
 	switch {
-	case err != nil && !retryable(err) && len(group) > 1:
-		for _, d := range group {
-			d.alone = true
+	case err != nil && !retryable(err) && len(batch) > 1:
+		for _, d := range batch {
+			d.sendAlone = true
 		}
 	case errors.Is(err, task.ErrInvalid) || errors.Is(err, task.ErrTooLarge):
 		codes = []string{task.Explain(err).Code}
 	}
-	if again := r.settle(group, codes); len(again) > 0 {
-		r.notes.keep(again)
-		r.outbox.requeue(again, r.cfg.Clock)
+	if retry := r.applyCodes(batch, codes); len(retry) > 0 {
+		r.disk.save(retry)
+		r.outbox.requeue(retry, r.cfg.Clock)
 		r.signals.report.send()
 	}
 }
 
-func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string, err error) {
-	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(group)), Unstarted: group[0].unstarted,
+// call sorts a batch of reports by fence, sends it to the leader in one request, and returns the leader's code for each report: "" if accepted.
+// A success whose leftover programs have expired is sent as a lost lease.
+func (r *reporter) call(ctx context.Context, batch []*pendingReport) (codes []string, err error) {
+	req := &transport.ReportRequest{Incarnation: r.cfg.Incarnation, Reports: make([]task.Report, len(batch)), Unstarted: batch[0].noSlot,
 		Yields: r.leases.yielding()}
-	slices.SortFunc(group, func(a, b *delivery) int { return cmp.Compare(a.report.Fence, b.report.Fence) }) // neighbours share one audit event
-	for i, d := range group {
+	slices.SortFunc(batch, func(a, b *pendingReport) int { return cmp.Compare(a.report.Fence, b.report.Fence) }) // neighbours share one audit event
+	for i, d := range batch {
 		if d.leftovers != nil && d.leftovers.Expired() {
 			d.loseLeftovers()
 		}
 		req.Reports[i] = d.report
 	}
-	reply, err := send(ctx, r.cfg.Clock, reportTimeout, r.cfg.Control.Report, req)
+	reply, err := callControl(ctx, r.cfg.Clock, reportTimeout, r.cfg.Control.Report, req)
 	if ctx.Err() == nil {
 		r.link.logResult(err, r.cfg.Log)
 	}
@@ -193,10 +196,12 @@ func (r *reporter) call(ctx context.Context, group []*delivery) (codes []string,
 	return reply.Codes, nil
 }
 
-// settle removes the reports that the leader has acknowledged or permanently refused, and returns those to send again.
-func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery) {
-	var done []*delivery
-	for i, d := range group {
+// applyCodes applies the leader's code for each report of a batch. It removes the reports that were acknowledged or permanently refused, and
+// returns those to send again. A report without a code is sent again, and so is a success that has become a failure because its outputs were
+// refused or its leftover programs were killed.
+func (r *reporter) applyCodes(batch []*pendingReport, codes []string) (retry []*pendingReport) {
+	var done []*pendingReport
+	for i, d := range batch {
 		code := "no_leader"
 		if i < len(codes) {
 			code = codes[i]
@@ -207,17 +212,17 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 		}
 		switch {
 		case code == "no_leader":
-			again = append(again, d)
+			retry = append(retry, d)
 			continue
 		case (code == "too_large" || code == "invalid") && len(d.report.Outputs) > 0:
 			refused(slog.LevelWarn, "the cluster refused a task's outputs: the attempt counts as failed")
 			refuseOutputs(&d.report)
 			d.leftovers = nil
-			again = append(again, d)
+			retry = append(retry, d)
 			continue
 		case code == "" && d.leftovers != nil && !d.leftovers.Disown():
 			d.loseLeftovers()
-			again = append(again, d)
+			retry = append(retry, d)
 			continue
 		case code == "stale_token":
 			refused(slog.LevelInfo, "report refused: the lease had ended")
@@ -227,11 +232,11 @@ func (r *reporter) settle(group []*delivery, codes []string) (again []*delivery)
 		done = append(done, d)
 	}
 	r.forget(done)
-	return again
+	return retry
 }
 
-// refuseOutputs turns a success into a failure if the cluster refuses its outputs. If the worker dropped the report instead, the leader
-// would think that the assignment was lost and send it again.
+// refuseOutputs rewrites the report of a success, whose outputs the cluster has refused, as a failure without outputs. If the worker dropped the
+// report instead, the leader would think that the assignment was lost and send it again.
 func refuseOutputs(r *task.Report) {
 	r.Outputs = nil
 	r.Outcome.ExitCode = task.DataError
@@ -239,9 +244,9 @@ func refuseOutputs(r *task.Report) {
 		task.MaxShardOutputBytes>>10, task.MaxOutputs)
 }
 
-// loseLeftovers turns a success into a lost lease, because the programs that it was to leave running were killed. The task then runs again.
-// If the leader has accepted the success already, it warns of the killed programs instead.
-func (d *delivery) loseLeftovers() {
+// loseLeftovers rewrites the report of a success as a lost lease, because the programs that the task was to leave running (leave_running) were
+// killed. The task then runs again. If the leader has accepted the success already, it warns of the killed programs instead.
+func (d *pendingReport) loseLeftovers() {
 	d.report.Killed = d.leftovers.Programs()
 	d.report.Outputs = nil
 	d.report.Outcome = task.Outcome{End: task.EndLeaseLost, RunMillis: d.report.Outcome.RunMillis,
@@ -249,16 +254,17 @@ func (d *delivery) loseLeftovers() {
 	d.leftovers = nil
 }
 
-// forget removes acknowledged reports from the disk and then from memory. After a crash the worker at worst sends them again.
-func (r *reporter) forget(done []*delivery) {
+// forget removes answered reports from the disk and then from the outbox, and makes the runner forget their attempts. An attempt with unsaved
+// files goes to the fileSaver instead. After a crash the worker at worst sends the reports again.
+func (r *reporter) forget(done []*pendingReport) {
 	if len(done) == 0 {
 		return
 	}
-	r.notes.remove(done)
+	r.disk.remove(done)
 	for _, d := range done {
 		if d.unsaved != nil {
-			r.keeper.add(&d.report, d.unsaved)
-		} else if d.recorded {
+			r.fileSaver.add(&d.report, d.unsaved)
+		} else if d.hasExitRecord {
 			r.cfg.Runner.Forget(d.report.Fence.Execution())
 		}
 	}

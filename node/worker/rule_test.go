@@ -30,7 +30,7 @@ func TestDeadlineRule(t *testing.T) {
 		{"older than its request", 30 * task.Second, terms.StopGrace, true, 0, false},
 		{"long over", 30 * task.Second, terms.StopGrace, false, time.Hour, false},
 	} {
-		b := newLeases(&link{}, nil, nil)
+		b := newLeaseTable(&leaderLink{}, nil, nil)
 		const sent = task.Boot(time.Hour)
 		a := newAttempt(task.Assignment{Fence: 1, FirstTTL: c.first, MustRenew: c.mustRenew})
 		a.phase, a.sent = phasePreparing, sent
@@ -50,7 +50,7 @@ func TestDeadlineRule(t *testing.T) {
 		if c.mayStart {
 			continue
 		}
-		if _, again, ok := (starts{b}).begin(a, sent.Add(time.Hour)); ok || again == nil {
+		if _, again, ok := (startPolicy{b}).begin(a, sent.Add(time.Hour)); ok || again == nil {
 			t.Errorf("%s: began without an acknowledged renewal", c.name)
 		}
 	}
@@ -58,7 +58,7 @@ func TestDeadlineRule(t *testing.T) {
 
 // Renewals and stops that arrive while the runner starts an attempt are applied right afterwards.
 func TestChangesDuringTheStart(t *testing.T) {
-	b := newLeases(&link{}, nil, nil)
+	b := newLeaseTable(&leaderLink{}, nil, nil)
 	a := newAttempt(task.Assignment{Fence: 1, FirstTTL: 30 * task.Second})
 	b.put(a)
 	terms := task.DefaultLease(task.DefaultTTL)
@@ -67,15 +67,15 @@ func TestChangesDuringTheStart(t *testing.T) {
 		t.Fatal("did not begin")
 	}
 	f := &renewal{fences: []task.Fence{1}, due: []task.Fence{1}, sent: task.Boot(time.Second)}
-	moved, _ := (&renewals{leases: b}).settle(f, &transport.RenewReply{Renewed: []transport.Renewal{{Fence: 1, TTL: task.DefaultTTL}}}, task.Boot(time.Second))
+	moved, _ := (&renewals{leases: b}).applyReply(f, &transport.RenewReply{Renewed: []transport.Renewal{{Fence: 1, TTL: task.DefaultTTL}}}, task.Boot(time.Second))
 	if len(moved) != 0 {
 		t.Error("extended before the runner knows the attempt")
 	}
-	stops, _ := b.halt(func(*attempt) bool { return true }, task.StopCancel, func(*attempt) task.Millis { return 9 * task.Second }, task.Boot(2*time.Second))
+	stops, _ := b.stopMatching(func(*attempt) bool { return true }, task.StopCancel, func(*attempt) task.Millis { return 9 * task.Second }, task.Boot(2*time.Second))
 	if len(stops) != 0 {
 		t.Error("stopped before the runner knows the attempt")
 	}
-	later, stops := (starts{b}).started(a, task.Boot(3*time.Second))
+	later, stops := (startPolicy{b}).started(a, task.Boot(3*time.Second))
 	if later == d || later.End != terms.HolderDeadlines(task.Boot(time.Second), task.DefaultTTL).End {
 		t.Errorf("deadlines after the start %v", later)
 	}

@@ -45,19 +45,21 @@ func (c *logCopier) queueEndedLog(e *runner.Exit) (long bool) {
 	return false
 }
 
-// copyNow copies the whole log of an attempt, at full speed.
+// copyNow copies the whole log of an attempt to the backup machine without the rate limit, and blocks until it is done. After a failure it
+// queues the log for copying in the background.
 func (c *logCopier) copyNow(ctx context.Context, x task.ExecutionID) {
 	to, _ := c.backup()
 	now := &logSender{cfg: c.cfg, to: to, copied: map[task.ExecutionID]output.Copied{}}
 	whole := false
 	if ok := now.send(ctx, []task.ExecutionID{x}, func(task.ExecutionID) { whole = true }); !ok || !whole {
-		c.note(to, !ok)
+		c.setRefused(to, !ok)
 		c.attemptEnded(x)
 	}
 }
 
-// copyShort copies the short logs that belong to some reports, in one request.
-func (c *logCopier) copyShort(ctx context.Context, reports []*delivery) {
+// copyShort sends the short logs that queueEndedLog has set aside for these reports to the backup machine, in one request. After a failure it
+// queues the logs for copying in the background.
+func (c *logCopier) copyShort(ctx context.Context, reports []*pendingReport) {
 	q := &transport.CopyLogRequest{}
 	c.mu.Lock()
 	to, refused := c.to, c.refused
@@ -76,7 +78,7 @@ func (c *logCopier) copyShort(ctx context.Context, reports []*delivery) {
 		if _, ok := (&logSender{cfg: c.cfg, to: to}).call(ctx, q, shortLogTimeout); ok {
 			return
 		}
-		c.note(to, true)
+		c.setRefused(to, true)
 	}
 	for _, part := range q.Parts {
 		c.attemptEnded(part.Execution)

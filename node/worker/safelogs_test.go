@@ -13,7 +13,7 @@ import (
 )
 
 // exits lets an attempt print a text and end. It returns what the reporter would queue, after it has copied a long log.
-func (l *copyCluster) exits(fence task.Fence, text string) *delivery {
+func (l *copyCluster) exits(fence task.Fence, text string) *pendingReport {
 	w := output.NewWriter(l.logs, fence.Execution(), l.clock, 1)
 	w.Append(output.StreamOut, []byte(text))
 	w.Close()
@@ -21,14 +21,14 @@ func (l *copyCluster) exits(fence task.Fence, text string) *delivery {
 	if l.queueEndedLog(e) {
 		l.copyNow(context.Background(), fence.Execution())
 	}
-	return &delivery{report: task.Report{Fence: fence}}
+	return &pendingReport{report: task.Report{Fence: fence}}
 }
 
 func TestAwaitedOutputIsCopiedBeforeItsReport(t *testing.T) {
 	copies(t, func(l *copyCluster) {
 		l.setBackup("nas")
 		start, texts := time.Now(), []string{strings.Repeat("a long log\n", 300_000), "", "one\n", "two"}
-		var group []*delivery
+		var group []*pendingReport
 		for i, text := range texts {
 			group = append(group, l.exits(task.Fence(i+1), text))
 		}
@@ -49,7 +49,7 @@ func TestReportsGoOnWithoutABackupMachine(t *testing.T) {
 	copies(t, func(l *copyCluster) {
 		l.stores.off["nas"] = true
 		l.setBackup("nas")
-		l.copyShort(context.Background(), []*delivery{l.exits(1, "one\n")})
+		l.copyShort(context.Background(), []*pendingReport{l.exits(1, "one\n")})
 		if _, refused := l.backup(); !refused {
 			t.Error("the leader is not asked for another machine")
 		}

@@ -212,22 +212,22 @@ func (c *countingClock) NewTimer(d time.Duration) task.Timer {
 }
 
 func TestPollWaitFollowsTheShortestLease(t *testing.T) {
-	var s shortLease
+	var s shortestLease
 	at := func(d time.Duration) task.Boot { return task.Boot(d) }
 	check := func(now time.Duration, want task.Millis) {
 		t.Helper()
-		if got := s.hold(at(now)); got != want {
+		if got := s.pollWait(at(now)); got != want {
 			t.Errorf("at %v: hold %v, want %v", now, got, want)
 		}
 	}
 	check(0, 10*task.Second)
-	s.note(30*task.Second, at(time.Second))
+	s.observe(30*task.Second, at(time.Second))
 	check(time.Second, 7500)
-	s.note(2*task.Second, at(2*time.Second))
-	s.note(30*task.Second, at(3*time.Second))
+	s.observe(2*task.Second, at(2*time.Second))
+	s.observe(30*task.Second, at(3*time.Second))
 	check(3*time.Second, 500)
 	check(11*time.Minute, 10*task.Second) // the short lease has been forgotten
-	s.note(task.Hour, at(12*time.Minute))
+	s.observe(task.Hour, at(12*time.Minute))
 	check(12*time.Minute, 10*task.Second)
 	// A task starts without a renewal even if the poll has used up 25 % of its lease and the network another 15 %.
 	for _, ttl := range []task.Millis{2 * task.Second, 10 * task.Second, 30 * task.Second} {
@@ -241,7 +241,7 @@ func TestPollWaitFollowsTheShortestLease(t *testing.T) {
 
 // Assignments wait for a free slot. Duplicates are ignored, and a stopping node gives new assignments back.
 func TestAdmit(t *testing.T) {
-	b := newLeases(&link{}, nil, nil)
+	b := newLeaseTable(&leaderLink{}, nil, nil)
 	b.setSlots(2)
 	none := func(task.Fence) bool { return false }
 	as := func(fences ...task.Fence) (out []task.Assignment) {
@@ -256,7 +256,7 @@ func TestAdmit(t *testing.T) {
 	if taken, left, _ := b.admit(as(1, 2), 0, 0, none); taken != 2 || left != 0 {
 		t.Fatalf("taken %d left %d", taken, left)
 	}
-	if got := len((starts{b}).takeQueued(noSpec)); got != 2 {
+	if got := len((startPolicy{b}).takeQueued(noSpec)); got != 2 {
 		t.Fatalf("%d got slots", got)
 	}
 	room, more := 2+task.MaxAhead(2), []task.Fence{2, 3}
@@ -266,11 +266,11 @@ func TestAdmit(t *testing.T) {
 	if taken, left, _ := b.admit(as(more...), 0, 0, none); taken != room || left != 1 {
 		t.Errorf("taken %d left %d, want %d queued, and the last one left", taken, left, room)
 	}
-	if got := len((starts{b}).takeQueued(noSpec)); got != 0 {
+	if got := len((startPolicy{b}).takeQueued(noSpec)); got != 0 {
 		t.Errorf("%d got slots that are taken", got)
 	}
 	b.end(1)
-	if got := (starts{b}).takeQueued(noSpec); len(got) != 1 || got[0].Fence != 3 {
+	if got := (startPolicy{b}).takeQueued(noSpec); len(got) != 1 || got[0].Fence != 3 {
 		t.Errorf("the free slot went to %v", got)
 	}
 	if _, dropped, _ := b.enforce(task.Boot(31 * time.Second)); dropped != room+1 {
@@ -281,7 +281,7 @@ func TestAdmit(t *testing.T) {
 	if len(declined) != 1 || declined[0].Fence != 7 || declined[0].Outcome.End != task.EndShutdown {
 		t.Errorf("declined %+v", declined)
 	}
-	if want, _ := b.offer(0); want != 0 {
+	if want, _ := b.pollParams(0); want != 0 {
 		t.Error("wants work while it ends")
 	}
 }
@@ -399,7 +399,7 @@ func TestHeartbeatsAreFrequentOnlyAroundTheStartOfATask(t *testing.T) {
 
 func TestReportHasTheUsageOfItsAttempt(t *testing.T) {
 	used := task.Usage{Run: 5, CPU: 3}
-	if r, _ := newLeases(&link{}, nil, nil).report(&runner.Exit{Usage: used}); r.Usage != used {
+	if r, _ := newLeaseTable(&leaderLink{}, nil, nil).buildReport(&runner.Exit{Usage: used}); r.Usage != used {
 		t.Errorf("%+v", r.Usage)
 	}
 }

@@ -42,7 +42,7 @@ func (s *signals) await(ctx context.Context, ok func() bool) bool {
 
 // awaitFor waits until ok returns true. It returns an error if the time limit passes or ctx ends first.
 func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Duration, ok func() bool) error {
-	return within(ctx, clock, limit, func(ctx context.Context) error {
+	return withTimeout(ctx, clock, limit, func(ctx context.Context) error {
 		if !s.await(ctx, ok) {
 			return context.Cause(ctx)
 		}
@@ -53,30 +53,32 @@ func (s *signals) awaitFor(ctx context.Context, clock task.Clock, limit time.Dur
 // errTimeout is returned when a call to another machine times out.
 var errTimeout = errors.New("no answer in time")
 
-// send calls a method of Control, and gives up after limit without progress.
-func send[Q, R any](ctx context.Context, clock task.Clock, limit time.Duration, method func(context.Context, Q) (R, error), q Q) (r R, err error) {
-	err = untilStalled(ctx, clock, limit, func(ctx context.Context) error {
+// callControl calls a method of Control with request q and returns its reply. It returns errTimeout if the call makes no progress for limit.
+func callControl[Q, R any](ctx context.Context, clock task.Clock, limit time.Duration, method func(context.Context, Q) (R, error), q Q) (r R, err error) {
+	err = withStallTimeout(ctx, clock, limit, func(ctx context.Context) error {
 		r, err = method(ctx, q)
 		return err
 	})
 	return r, err
 }
 
-// within calls f with a context that times out on the worker's clock.
-func within(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
+// withTimeout calls f with a context that times out after limit on the worker's clock. It returns the error of f, or errTimeout if f failed
+// after the timeout.
+func withTimeout(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
 	ctx, cancel := transport.WithTimeout(ctx, clock, limit)
 	defer cancel()
 	return nameTimeout(ctx, f(ctx))
 }
 
-// untilStalled calls f with a context that times out when the call has made no progress for limit. It is for calls whose request or answer
+// withStallTimeout calls f with a context that times out when the call has made no progress for limit. It is for calls whose request or answer
 // may be large.
-func untilStalled(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
+func withStallTimeout(ctx context.Context, clock task.Clock, limit time.Duration, f func(context.Context) error) error {
 	ctx, cancel := transport.WithStallTimeout(ctx, clock, limit)
 	defer cancel()
 	return nameTimeout(ctx, f(ctx))
 }
 
+// nameTimeout returns errTimeout if err is not nil and ctx has timed out. Otherwise it returns err.
 func nameTimeout(ctx context.Context, err error) error {
 	if err != nil && context.Cause(ctx) == context.DeadlineExceeded {
 		return errTimeout // a timeout would otherwise be logged as "context canceled"

@@ -25,37 +25,38 @@ func (w *Worker) Sleep(ctx context.Context, budget time.Duration) error {
 	w.reporter.outbox.setRollingReports(reportAtOnce)
 	w.signals.report.send()
 	margin := min(budget/4, sleepMargin)
-	stopped, ended := w.stopper.halt(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() }, task.StopSleep,
-		func(a *attempt) task.Millis { return min(ownGrace(a), task.MillisOf(budget-margin)) })
+	stopped, ended := w.stopper.stopMatching(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() }, task.StopSleep,
+		func(a *attempt) task.Millis { return min(stageGrace(a), task.MillisOf(budget-margin)) })
 	w.cfg.Log.Info("going to sleep", "stopped", stopped, "given_back", ended)
 	left := budget - (w.cfg.Clock.Awake() - began)
-	return within(ctx, w.cfg.Clock, left, func(ctx context.Context) error {
-		_ = w.signals.awaitFor(ctx, w.cfg.Clock, left-margin/2, w.atRest) // the leader must hear of the sleep even if a report is late
+	return withTimeout(ctx, w.cfg.Clock, left, func(ctx context.Context) error {
+		_ = w.signals.awaitFor(ctx, w.cfg.Clock, left-margin/2, w.readyToSleep) // the leader must hear of the sleep even if a report is late
 		err := w.session.announceSleep(ctx)
-		if !w.signals.await(ctx, w.atRest) {
+		if !w.signals.await(ctx, w.readyToSleep) {
 			w.cfg.Log.Warn("some tasks could not be stopped and reported before the machine sleeps")
 		}
 		return err
 	})
 }
 
-// atRest reports whether the leader has acknowledged the reports of all attempts that Sleep stopped.
-func (w *Worker) atRest() bool {
-	return w.leases.none(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() || a.fenced }) && w.reporter.outbox.len() == 0 && w.link.isResting()
+// readyToSleep reports whether polling has paused, all attempts that Sleep stops have ended, and the leader has acknowledged all reports.
+func (w *Worker) readyToSleep() bool {
+	return w.leases.none(func(a *attempt) bool { return !a.live() || a.stopsOnSleep() || a.fenced }) && w.reporter.outbox.len() == 0 && w.link.isPollPaused()
 }
 
 // Woke undoes Sleep, even if the machine did not sleep after all. The worker checks deadlines, renews its leases, and then registers again
 // with the length of the sleep.
 func (w *Worker) Woke() {
 	w.renewer.enforce()
-	w.renewals.all(w.cfg.Clock.Boot())
-	w.link.again.Store(true)
+	w.renewals.renewAllNow(w.cfg.Clock.Boot())
+	w.link.reregister.Store(true)
 	w.setAsleep(false)
 	w.reporter.outbox.setRollingReports(reportAfterDelay)
 	w.signals.renew.send()
 	w.LeaderFound() // retry calls to the leader at once
 }
 
+// setAsleep records whether the machine is going to sleep, and interrupts the polling goroutine so that it pauses or resumes.
 func (w *Worker) setAsleep(on bool) {
 	w.link.asleep.Store(on)
 	w.link.restartPoll()

@@ -26,7 +26,7 @@ var moves = []move{
 	{name: "another leader", fault: true, can: of(func(w *smallWorld) bool { return true }), do: func(w *smallWorld, _ *smallMachine) { w.newLeader() }},
 
 	{name: "asks for work", can: runs(func(w *smallWorld, m *smallMachine) bool {
-		return m.poll == nil && m.leases.link.registered.Load() && !m.leases.link.again.Load() && len(m.leases.attempts) == 0
+		return m.poll == nil && m.leases.link.registered.Load() && !m.leases.link.reregister.Load() && len(m.leases.attempts) == 0
 	}), do: func(w *smallWorld, m *smallMachine) {
 		m.poll = &smallPoll{incarnation: m.incarnation, sent: w.now(m), holding: m.known()}
 	}},
@@ -37,17 +37,17 @@ var moves = []move{
 	{name: "hears of its oldest renewal", can: runs(func(w *smallWorld, m *smallMachine) bool { return m.renewed(0) }), do: func(w *smallWorld, m *smallMachine) { w.takeRenewal(m, 0) }},
 	{name: "hears of its newest renewal", can: runs(func(w *smallWorld, m *smallMachine) bool { return m.renewed(1) }), do: func(w *smallWorld, m *smallMachine) { w.takeRenewal(m, 1) }},
 	{name: "waits no longer for its renewals", fault: true, can: runs(func(w *smallWorld, m *smallMachine) bool {
-		return slices.ContainsFunc(m.renewals, func(r *smallRenewal) bool { return !r.released })
+		return slices.ContainsFunc(m.renewals, func(r *smallRenewal) bool { return !r.detached })
 	}), do: func(w *smallWorld, m *smallMachine) {
 		for _, r := range m.renewals {
-			m.requests.overdue(r.renewal, w.now(m))
+			m.requests.timedOut(r.renewal, w.now(m))
 		}
 	}},
 	{name: "registers", can: runs(func(w *smallWorld, m *smallMachine) bool { return m.register == nil && m.leases.link.mustRegister() }), do: func(w *smallWorld, m *smallMachine) {
 		m.register = &smallRegister{command: &fsm.RegisterNode{Info: m.info(), Incarnation: m.incarnation, Held: m.known()}}
 	}},
 	{name: "hears that it is registered", can: runs(func(w *smallWorld, m *smallMachine) bool { return m.register != nil && m.register.handled }), do: func(w *smallWorld, m *smallMachine) {
-		m.carryOut(m.leases.registered(m.register.command.Held, m.register.reply, w.now(m)), w.now(m))
+		m.carryOut(m.leases.applyRegistration(m.register.command.Held, m.register.reply, w.now(m)), w.now(m))
 		m.register = nil
 	}},
 	{name: "task succeeds", can: runs(func(w *smallWorld, m *smallMachine) bool { return len(m.processes) > 0 }), do: func(w *smallWorld, m *smallMachine) {
@@ -174,12 +174,12 @@ func (w *smallWorld) work(m *smallMachine, ticks int) {
 	w.takeWork(m)
 	for range ticks {
 		w.tick()
-		m.requests.all(w.now(m))
+		m.requests.renewAllNow(w.now(m))
 		w.sendRenewal(m)
 		w.answerRenewal(m, 0)
 		w.takeRenewal(m, 0)
 	}
-	m.requests.all(w.now(m))
+	m.requests.renewAllNow(w.now(m))
 }
 
 func (w *smallWorld) sendRenewal(m *smallMachine) {
@@ -208,7 +208,7 @@ func (w *smallWorld) answerRenewal(m *smallMachine, i int) {
 func (w *smallWorld) takeRenewal(m *smallMachine, i int) {
 	r, now := m.renewals[i], w.now(m)
 	m.renewals = slices.Delete(m.renewals, i, i+1)
-	moved, stops := m.requests.settle(r.renewal, r.reply, now)
+	moved, stops := m.requests.applyReply(r.renewal, r.reply, now)
 	for _, e := range moved {
 		for t := range m.processes {
 			if t == e.fence {

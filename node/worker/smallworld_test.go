@@ -46,7 +46,7 @@ type smallMachine struct {
 	rate        float64
 	incarnation uint64
 	frozen      bool
-	leases      *leases
+	leases      *leaseTable
 	requests    *renewals
 	waiting     map[task.Fence]<-chan struct{} // attempts that wait for their first lease renewal
 	poll        *smallPoll
@@ -114,7 +114,7 @@ func (m *smallMachine) info() task.NodeInfo {
 }
 
 func (m *smallMachine) newAgent() {
-	m.leases, m.waiting = newLeases(&link{}, nil, nil), map[task.Fence]<-chan struct{}{}
+	m.leases, m.waiting = newLeaseTable(&leaderLink{}, nil, nil), map[task.Fence]<-chan struct{}{}
 	m.requests = &renewals{clock: memnet.NewClock(), leases: m.leases}
 }
 
@@ -203,7 +203,7 @@ func (m *smallMachine) resign(ends []task.Report) {
 // launch assigns slots to queued attempts and starts those that may start.
 func (w *smallWorld) launch(m *smallMachine) {
 	now := w.now(m)
-	for _, a := range (starts{m.leases}).takeQueued(noSpec) {
+	for _, a := range (startPolicy{m.leases}).takeQueued(noSpec) {
 		d, acked, ok := prepare(m.leases, a, w.terms, now)
 		if ok {
 			m.start(a, d, now)
@@ -227,7 +227,7 @@ func (w *smallWorld) confirm(m *smallMachine) {
 		if a == nil {
 			continue
 		}
-		if d, again, ok := (starts{m.leases}).begin(a, now); ok {
+		if d, again, ok := (startPolicy{m.leases}).begin(a, now); ok {
 			m.start(a, d, now)
 		} else if again != nil {
 			m.waiting[t] = again
@@ -237,7 +237,7 @@ func (w *smallWorld) confirm(m *smallMachine) {
 
 func (m *smallMachine) start(a *attempt, d task.Deadlines, now task.Boot) {
 	m.processes[a.Fence] = &smallProcess{Assignment: a.Assignment, deadlines: d, kill: d.Kill}
-	later, stops := (starts{m.leases}).started(a, now)
+	later, stops := (startPolicy{m.leases}).started(a, now)
 	if later != (task.Deadlines{}) {
 		m.extend(a.Fence, later)
 	}

@@ -18,7 +18,8 @@ import (
 // errBadSpec means that a job spec from the leader cannot be decoded.
 var errBadSpec = errors.New("this version of lanjobs cannot read the job; upgrade this machine")
 
-// decodeSpec decodes the JSON of a spec. It refuses a field of a later version, because the job would run as if its key were absent.
+// decodeSpec decodes the JSON of a job spec. An unknown field, which a later version has added, gives errBadSpec, because the job would
+// otherwise run as if that key were absent.
 func decodeSpec(text string) (*task.Spec, error) {
 	spec, d := new(task.Spec), json.NewDecoder(strings.NewReader(text))
 	d.DisallowUnknownFields()
@@ -28,14 +29,14 @@ func decodeSpec(text string) (*task.Spec, error) {
 	return spec, nil
 }
 
-// specs caches the specs of jobs, so that starting an attempt needs no request to the leader. The spec of a digest never changes, but a job may
-// get another one. When the cache exceeds maxSpecs or maxSpecBytes, it evicts the least recently used spec.
-type specs struct {
+// specCache is an LRU cache of job specs, so that starting an attempt needs no request to the leader. Its key is the digest: the spec of a
+// digest never changes, but an update gives a job another digest. maxSpecs and maxSpecBytes bound the cache.
+type specCache struct {
 	fetches singleflight.Group
 
-	mu    sync.Mutex
-	used  []specEntry // cached specs, most recently used first
-	bytes int
+	mu      sync.Mutex
+	entries []specEntry // cached specs, most recently used first
+	bytes   int
 }
 
 // specKey returns the cache key of an attempt's job spec: the spec's digest, or the job id if the leader sent no digest.
@@ -48,14 +49,14 @@ type specEntry struct {
 	size int
 }
 
-// cached returns the job spec with the given key, or nil if it is not in the cache.
-func (s *specs) cached(key string) *task.Spec {
+// lookup returns the job spec with the given key and marks it as most recently used. It returns nil if the spec is not cached.
+func (s *specCache) lookup(key string) *task.Spec {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for i, e := range s.used {
+	for i, e := range s.entries {
 		if e.key == key {
-			copy(s.used[1:], s.used[:i])
-			s.used[0] = e
+			copy(s.entries[1:], s.entries[:i])
+			s.entries[0] = e
 			return e.spec
 		}
 	}
@@ -63,41 +64,41 @@ func (s *specs) cached(key string) *task.Spec {
 }
 
 // get returns an attempt's job spec, and fetches it if necessary. Concurrent callers for one job share a fetch. Errors are not cached.
-func (s *specs) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (specEntry, error)) (*task.Spec, error) {
+func (s *specCache) get(ctx context.Context, a *task.Assignment, fetch func(context.Context, task.JobID) (specEntry, error)) (*task.Spec, error) {
 	key := specKey(a)
 	spec, err, _ := s.fetches.Do(key+string(a.Job), func() (any, error) {
-		if spec := s.cached(key); spec != nil {
+		if spec := s.lookup(key); spec != nil {
 			return spec, nil
 		}
 		// The job may have been updated since the assignment. Its new spec must not be cached under the old digest, which other jobs use.
 		e, err := fetch(ctx, a.Job)
 		e.key = cmp.Or(e.key, key)
-		if err == nil && s.cached(e.key) == nil {
-			s.keep(e)
+		if err == nil && s.lookup(e.key) == nil {
+			s.add(e)
 		}
 		return e.spec, err
 	})
 	return spec.(*task.Spec), err
 }
 
-// put caches a job spec that the leader sent along with new work. It ignores a spec that it cannot read; specs.get then fetches the spec later.
-func (s *specs) put(digest, text string) {
-	if digest == "" || s.cached(digest) != nil {
+// put caches a job spec that the leader sent along with new work. It ignores a spec that it cannot read; get then fetches the spec later.
+func (s *specCache) put(digest, text string) {
+	if digest == "" || s.lookup(digest) != nil {
 		return
 	}
 	if spec, err := decodeSpec(text); err == nil {
-		s.keep(specEntry{digest, spec, len(text)})
+		s.add(specEntry{digest, spec, len(text)})
 	}
 }
 
-// keep adds a job spec to the cache and evicts the least recently used specs that no longer fit.
-func (s *specs) keep(e specEntry) {
+// add adds a job spec to the cache and evicts the least recently used specs that no longer fit.
+func (s *specCache) add(e specEntry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.used = slices.Insert(s.used, 0, e)
+	s.entries = slices.Insert(s.entries, 0, e)
 	s.bytes += e.size
-	for n := len(s.used); n > 1 && (n > maxSpecs || s.bytes > maxSpecBytes); n-- {
-		s.bytes -= s.used[n-1].size
-		s.used = slices.Delete(s.used, n-1, n)
+	for n := len(s.entries); n > 1 && (n > maxSpecs || s.bytes > maxSpecBytes); n-- {
+		s.bytes -= s.entries[n-1].size
+		s.entries = slices.Delete(s.entries, n-1, n)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // Two jobs have one spec, and the first is updated between an assignment and the fetch of its spec.
 func TestUpdatedSpecIsNotCachedUnderTheOldDigest(t *testing.T) {
-	var cache specs
+	var cache specCache
 	fetch := func(_ context.Context, job task.JobID) (specEntry, error) {
 		digest := map[task.JobID]string{"j1": "new", "j2": "old"}[job]
 		return specEntry{key: digest, spec: &task.Spec{Name: digest}}, nil

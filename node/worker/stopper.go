@@ -7,14 +7,14 @@ import (
 	"lanjobs/transport"
 )
 
-// stopper tells the runner to stop tasks. The methods of leases decide which tasks to stop.
+// stopper tells the runner to stop tasks. The methods of leaseTable decide which tasks to stop.
 type stopper struct {
 	*shared
 	reporter *reporter
 }
 
-// do sends stop orders to the runner, and queues the reports of attempts that ended before they started.
-func (s *stopper) do(stops []stopOrder, ends []task.Report) {
+// execute sends stop orders to the runner, and queues the reports of attempts that ended before they started.
+func (s *stopper) execute(stops []stopOrder, ends []task.Report) {
 	began := s.cfg.Clock.Awake()
 	for _, o := range stops {
 		s.cfg.Log.Info("attempt stopped", "token", o.fence, "reason", o.reason, "grace", o.grace.Duration())
@@ -25,45 +25,45 @@ func (s *stopper) do(stops []stopOrder, ends []task.Report) {
 		}
 		s.cfg.Runner.Stop(o.fence.Execution(), o.reason, grace)
 	}
-	s.reporter.finish(ends...)
+	s.reporter.queueUnstarted(ends...)
 }
 
-// halt stops the attempts that match selects. It returns the number of running tasks that it told to stop, and the number of attempts
+// stopMatching stops the attempts that match selects. It returns the number of running tasks that it told to stop, and the number of attempts
 // that it ended before they had started.
-func (s *stopper) halt(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis) (stopped, ended int) {
-	stops, ends := s.leases.halt(match, reason, grace, s.cfg.Clock.Boot())
+func (s *stopper) stopMatching(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis) (stopped, ended int) {
+	stops, ends := s.leases.stopMatching(match, reason, grace, s.cfg.Clock.Boot())
 	if reason == task.StopSleep {
 		for i := range ends {
 			ends[i].Outcome.Message = task.WentToSleep
 		}
 	}
-	s.do(stops, ends)
+	s.execute(stops, ends)
 	return len(stops), len(ends)
 }
 
-// obey follows the leader's stop orders and reports whether any was new.
-func (s *stopper) obey(orders []transport.StopOrder) (news bool) {
+// applyOrders stops the attempts that the leader's stop orders name. It reports whether any order had a new effect.
+func (s *stopper) applyOrders(orders []transport.StopOrder) (changed bool) {
 	for _, o := range orders {
-		stopped, ended := s.halt(func(a *attempt) bool { return a.Fence == o.Fence }, o.Reason, func(*attempt) task.Millis { return o.Grace })
-		news = news || stopped+ended > 0
+		stopped, ended := s.stopMatching(func(a *attempt) bool { return a.Fence == o.Fence }, o.Reason, func(*attempt) task.Millis { return o.Grace })
+		changed = changed || stopped+ended > 0
 	}
-	return news
+	return changed
 }
 
-// lose kills or drops an attempt because the leader rejected its fence.
-func (s *stopper) lose(t task.Fence) {
-	s.halt(func(a *attempt) bool { return a.Fence == t }, task.StopFenced, nil)
+// fence gives up the lease with fence t, which the leader has rejected. It kills the task at once, or drops the attempt if it has not started.
+func (s *stopper) fence(t task.Fence) {
+	s.stopMatching(func(a *attempt) bool { return a.Fence == t }, task.StopFenced, nil)
 	s.signals.start.send()
 	s.signals.changed.Notify()
 }
 
-// ownGrace returns the time between SIGTERM and SIGKILL that the attempt's stage asks for.
-func ownGrace(a *attempt) task.Millis { return a.terms.StopGrace }
+// stageGrace returns the time between SIGTERM and SIGKILL that the attempt's stage asks for.
+func stageGrace(a *attempt) task.Millis { return a.terms.StopGrace }
 
-// enforce stops attempts whose leases are expiring, and abandons those that did not start in time. An abandoned attempt normally
-// needs no report, because its lease expires at the leader. If a renewal was requested, the leader may have extended the lease,
-// so enforce returns a report that gives the shard back.
-func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []task.Report) {
+// enforce checks the deadlines of all attempts. It returns stop orders for the tasks whose leases are expiring, and abandons the attempts that
+// did not start in time. These are normally just counted in dropped, because their leases expire at the leader. If a renewal was requested, the
+// leader may have extended the lease, so ends has a report that gives the shard back.
+func (l *leaseTable) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	overdue := func(a *attempt) bool {
@@ -73,18 +73,18 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 		}
 		return now >= at || a.live() && a.tooManyFailures()
 	}
-	for _, a := range l.where(overdue) {
+	for _, a := range l.filterLocked(overdue) {
 		switch {
 		case a.live():
-			reason, grace, act := a.lapse(now)
-			if !act {
+			reason, grace, mustStop := a.stopForExpiry(now)
+			if !mustStop {
 				continue
 			}
 			if grace == 0 {
-				a.stop.told = false // kill the task now, even if it was already told to stop
+				a.stop.requested = false // kill the task now, even if it was already told to stop
 			}
 			stops = append(stops, a.orderStop(reason, grace, now)...)
-			l.link.again.Store(true) // register again as soon as the leader is reachable
+			l.link.reregister.Store(true) // register again as soon as the leader is reachable
 		case a.phase == phaseConfirming:
 			l.endUnstarted(a)
 			o := task.Outcome{End: task.EndLeaseLost, Message: "not started, because the leader did not confirm its lease in time"}
@@ -97,11 +97,11 @@ func (l *leases) enforce(now task.Boot) (stops []stopOrder, dropped int, ends []
 	return stops, dropped, ends
 }
 
-// halt stops the attempts that match. It returns stop orders for those with a process, and reports for those that have not started.
-func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis, now task.Boot) (stops []stopOrder, ends []task.Report) {
+// stopMatching stops the attempts that match. It returns stop orders for those with a process, and reports for those that have not started.
+func (l *leaseTable) stopMatching(match func(*attempt) bool, reason task.StopReason, grace func(*attempt) task.Millis, now task.Boot) (stops []stopOrder, ends []task.Report) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, a := range l.where(match) {
+	for _, a := range l.filterLocked(match) {
 		switch {
 		case a.phase == phaseEnded:
 		case reason == task.StopFenced:
@@ -119,14 +119,14 @@ func (l *leases) halt(match func(*attempt) bool, reason task.StopReason, grace f
 
 // endUnstarted ends an attempt that has no process yet. The attempt stays in l.attempts until its report is queued; otherwise the
 // leader would think that the assignment was lost, and resend it. Callers hold mu.
-func (l *leases) endUnstarted(a *attempt) {
+func (l *leaseTable) endUnstarted(a *attempt) {
 	l.setPhase(a, phaseEnded)
 	a.wakeStarter()
 }
 
-// fence gives up a lease permanently, because the shard may already run elsewhere. A process is killed without grace, an attempt without
-// one is dropped. Callers hold mu.
-func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
+// fence marks a lease as lost permanently, because the shard may already run elsewhere. For an attempt with a process, it returns the order to
+// kill it without grace. An attempt that has not started is dropped. Callers hold mu.
+func (l *leaseTable) fence(a *attempt, now task.Boot) []stopOrder {
 	if a.fenced {
 		return nil
 	}
@@ -140,14 +140,15 @@ func (l *leases) fence(a *attempt, now task.Boot) []stopOrder {
 	return nil
 }
 
-// handOver marks the attempts that keep running while the node restarts. It returns earlier deadlines for them, so that other machines
-// take over soon if the node stays down. A shard of a broadcast or with on_stop: fail cannot move, so it keeps running with its full lease.
-func (l *leases) handOver(keep Keep, ready map[task.Fence]readiness, now task.Boot) (short []extension, fences []task.Fence) {
+// keepForRestart marks the attempts that keep running while the node restarts. It shortens their deadlines to restartLease and returns those
+// with their fences, so that other machines take over soon if the node stays down. A shard of a broadcast or with on_stop: fail cannot move, so
+// it keeps its full lease and is not returned.
+func (l *leaseTable) keepForRestart(keep Keep, traits map[task.Fence]stopTraits, now task.Boot) (short []deadlineUpdate, fences []task.Fence) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, a := range l.where(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.told }) {
+	for _, a := range l.filterLocked(func(a *attempt) bool { return a.phase == phaseRunning && !a.fenced && !a.stop.requested }) {
 		canMove := !a.pinned && !a.startsOnce
-		if canMove && !a.yield.frozen && keep.prefersStop(a, ready[a.Fence]) {
+		if canMove && !a.yield.frozen && keep.prefersStop(a, traits[a.Fence]) {
 			continue
 		}
 		a.survivesRestart = true
@@ -158,7 +159,7 @@ func (l *leases) handOver(keep Keep, ready map[task.Fence]readiness, now task.Bo
 		if d := a.terms.HolderDeadlines(now, min(a.ttl, restartLease)); d.End < a.deadlines.End {
 			a.deadlines = d
 		}
-		short, fences = append(short, extension{a.Fence, a.deadlines}), append(fences, a.Fence)
+		short, fences = append(short, deadlineUpdate{a.Fence, a.deadlines}), append(fences, a.Fence)
 	}
 	return short, fences
 }
@@ -169,18 +170,18 @@ type nextCheck struct {
 	at   task.Boot
 }
 
-// checkSooner wakes the goroutine that renews leases if it would sleep past a new attempt's renewal or deadline. Callers hold mu.
-func (l *leases) checkSooner(a *attempt) {
-	if at, _ := a.nextDeadline(); l.nextCheck.wait > tick || l.nextCheck.at > min(a.due, at) {
-		l.due.send()
+// wakeRenewerFor wakes the goroutine that renews leases if it would sleep past a new attempt's renewal or deadline. Callers hold mu.
+func (l *leaseTable) wakeRenewerFor(a *attempt) {
+	if at, _ := a.nextDeadline(); l.nextCheck.wait > tick || l.nextCheck.at > min(a.renewAt, at) {
+		l.wakeRenewer.send()
 	}
 }
 
-// untilNext returns the time until the next lease renewal or deadline check is due.
-func (l *leases) untilNext(now task.Boot) time.Duration {
+// untilNextCheck returns the time until the next lease renewal or deadline check is due, at most idleTick, and records it in nextCheck.
+func (l *leaseTable) untilNextCheck(now task.Boot) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	wait, renews := idleTick, l.renews()
+	wait, renews := idleTick, l.mayRenew()
 	upTo := func(t task.Boot) { wait = min(wait, max(t.Sub(now), 0)) }
 	for _, a := range l.attempts {
 		if a.live() || a.phase == phaseQueued {
@@ -189,8 +190,8 @@ func (l *leases) untilNext(now task.Boot) time.Duration {
 		if at, ok := a.nextDeadline(); ok {
 			upTo(at)
 		}
-		if renews && a.renewable() && a.flight == nil {
-			upTo(a.due)
+		if renews && a.renewable() && a.inFlight == nil {
+			upTo(a.renewAt)
 		}
 	}
 	l.nextCheck = nextCheck{wait, now.Add(wait)}

@@ -5,27 +5,29 @@ import (
 	"lanjobs/transport"
 )
 
-// lengthen passes the time limits that the leader has sent on to the runner, and reports whether any was new.
-func (s *shared) lengthen(all []transport.AttemptLimits) (news bool) {
+// extendLimits passes longer time limits, which the leader sends after an update of a job, on to the runner. It reports whether any limit was
+// new.
+func (s *shared) extendLimits(all []transport.AttemptLimits) (changed bool) {
 	for _, sent := range all {
-		if a := s.leases.noteLimits(sent); a != nil {
-			s.passLimits(a)
-			news = true
+		if a := s.leases.mergeLimits(sent); a != nil {
+			s.forwardLimits(a)
+			changed = true
 		}
 	}
-	return news
+	return changed
 }
 
-// passLimits gives the runner the time limits of an attempt, if the leader has sent any. The runner does not know an attempt before its
+// forwardLimits gives the runner the time limits of an attempt, if the leader has sent any. The runner does not know an attempt before its
 // start, so the starter calls it too.
-func (s *shared) passLimits(a *attempt) {
+func (s *shared) forwardLimits(a *attempt) {
 	if limits := s.leases.limitsOf(a); limits != nil {
 		s.cfg.Runner.Lengthen(a.Execution(), *limits)
 	}
 }
 
-// noteLimits stores the time limits of an attempt, and returns the attempt. It returns nil if the node does not hold it, or knows them already.
-func (l *leases) noteLimits(sent transport.AttemptLimits) *attempt {
+// mergeLimits merges time limits from the leader into those stored for an attempt, keeping the longer of each, and returns the attempt. It
+// returns nil if the node has no such attempt, or if no limit has changed.
+func (l *leaseTable) mergeLimits(sent transport.AttemptLimits) *attempt {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := l.attempts[sent.Fence]
@@ -42,7 +44,8 @@ func (l *leases) noteLimits(sent transport.AttemptLimits) *attempt {
 	return a
 }
 
-func (l *leases) limitsOf(a *attempt) *task.TimeLimits {
+// limitsOf returns the time limits that the leader has sent for an attempt, or nil if it has sent none.
+func (l *leaseTable) limitsOf(a *attempt) *task.TimeLimits {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return a.limits

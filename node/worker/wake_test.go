@@ -133,9 +133,9 @@ func TestLongAbsenceRegistersAgain(t *testing.T) {
 	})
 }
 
-func TestGapWatch(t *testing.T) {
+func TestPauseDetector(t *testing.T) {
 	clock := &handClock{}
-	g := newGapWatch(clock)
+	g := newPauseDetector(clock)
 	for _, c := range []struct {
 		name        string
 		expect      time.Duration
@@ -153,7 +153,7 @@ func TestGapWatch(t *testing.T) {
 		g.expect(c.expect)
 		clock.boot += task.Boot(c.boot)
 		clock.awake += c.awake
-		if got := g.look(clock); got != c.want {
+		if got := g.measure(clock); got != c.want {
 			t.Errorf("%s: %v, want %v", c.name, got, c.want)
 		}
 	}

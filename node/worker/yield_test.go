@@ -204,7 +204,7 @@ func TestMachineThatCannotSeeItsProgramsSaysSoAndWorksAgain(t *testing.T) {
 			n, leader := l.gamer(func(s *task.StageSpec) { s.OnYield = task.OnYieldFreeze })
 			l.play(n, "game")
 			n.r.set(func(r *fakeRunner) { r.owner = fault })
-			l.sleep(lookHangs + yield.Linger + time.Minute)
+			l.sleep(listTimeout + yield.Linger + time.Minute)
 			if r := leader.report.Load(); n.r.frozen() != 0 || r.Problem == "" || len(r.Causes) > 0 {
 				t.Errorf("%d frozen, report %+v", n.r.frozen(), r)
 			}
@@ -212,7 +212,7 @@ func TestMachineThatCannotSeeItsProgramsSaysSoAndWorksAgain(t *testing.T) {
 	}
 }
 
-func TestMachineWithoutRulesNeitherLooksNorStores(t *testing.T) {
+func TestMachineWithoutRulesListsNoProcessesAndStoresNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(1, 1, endless)
 		l.sleep(time.Minute)

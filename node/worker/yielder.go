@@ -18,40 +18,40 @@ import (
 // Without rules its goroutine only waits.
 type yielder struct {
 	*shared
-	stopper *stopper
-	wake    signal
-	news    atomic.Pointer[transport.YieldNews] // rules that run has not taken yet
-	report  atomic.Pointer[task.YieldReport]    // nil if the machine has no rules, or has not checked them yet
+	stopper  *stopper
+	wake     signal
+	newRules atomic.Pointer[transport.YieldNews] // rules that run has not taken yet
+	report   atomic.Pointer[task.YieldReport]    // nil if the machine has no rules, or has not checked them yet
 
 	// Only the goroutine of run uses these fields.
-	watch   yield.Watch
-	kept    keptRules
-	stored  []byte // kept, as it is in the Store
-	lookout lookout
+	watch  yield.Watch
+	rules  storedRules
+	stored []byte // the encoding of rules that is in the Store
+	lister processLister
 }
 
-// keptRules is what a restarted node needs to go on yielding before it has reached a leader.
-type keptRules struct {
+// storedRules is the record in the Store that lets a restarted node continue to yield before it has reached a leader.
+type storedRules struct {
 	News        transport.YieldNews
 	Heard       int64 // when News arrived, in Unix milliseconds of this machine's clock
 	BusyPeriods []task.YieldCause
 }
 
 const (
-	// yieldKey is the key of keptRules in the worker's Store.
+	// yieldKey is the key of storedRules in the worker's Store.
 	yieldKey = "yield"
-	// lookWait is how long a check of the rules waits for the list of processes. A later list is used by the next check.
-	lookWait = 500 * time.Millisecond
-	// lookHangs is how long listing the processes may take before it counts as failed.
-	lookHangs = time.Minute
+	// listWait is how long a check of the rules waits for the list of processes. A later list is used by the next check.
+	listWait = 500 * time.Millisecond
+	// listTimeout is how long listing the processes may take before it counts as failed.
+	listTimeout = time.Minute
 )
 
-// setRules takes the machine's rules from the leader. nil means that it has none.
+// setRules passes the leader's yield rules for this machine to the goroutine of run, and wakes it. nil means that there are no rules.
 func (y *yielder) setRules(news *transport.YieldNews) {
 	if news == nil {
 		news = &transport.YieldNews{}
 	}
-	y.news.Store(news)
+	y.newRules.Store(news)
 	y.wake.send()
 }
 
@@ -59,11 +59,12 @@ func (y *yielder) now() yield.Now {
 	return yield.Now{Wall: y.cfg.Clock.Wall(), Boot: y.cfg.Clock.Boot()}
 }
 
+// run loads the stored rules, and then checks them whenever a check is due or new rules arrive, until ctx ends.
 func (y *yielder) run(ctx context.Context) {
-	y.recall()
+	y.loadRules()
 	for ctx.Err() == nil {
 		y.check(ctx)
-		y.keep()
+		y.saveRules()
 		if wait, ok := y.watch.Next(y.now()); ok || len(y.causes()) > 0 { // --for may have run out since the check
 			async.WaitFor(ctx, y.cfg.Clock, wait, y.wake)
 		} else {
@@ -72,6 +73,7 @@ func (y *yielder) run(ctx context.Context) {
 	}
 }
 
+// causes returns why the machine yields, as of the last check. It is empty if the machine does not yield.
 func (y *yielder) causes() []task.YieldCause {
 	if r := y.report.Load(); r != nil {
 		return r.Causes
@@ -79,18 +81,19 @@ func (y *yielder) causes() []task.YieldCause {
 	return nil
 }
 
-// check applies the rules to the machine's tasks. If that changes anything, a new poll tells the leader.
+// check evaluates the yield rules once, and freezes, releases or thaws tasks accordingly. If the result differs from the last one, it restarts
+// the long poll to tell the leader.
 func (y *yielder) check(ctx context.Context) {
-	if news := y.news.Swap(nil); news != nil {
+	if news := y.newRules.Swap(nil); news != nil {
 		y.watch.Follow(news.Order, news.Left, y.now())
-		y.kept.News, y.kept.Heard = *news, y.cfg.Clock.Wall().UnixMilli()
+		y.rules.News, y.rules.Heard = *news, y.cfg.Clock.Wall().UnixMilli()
 	}
-	r := &task.YieldReport{Version: y.kept.News.Order.Version}
+	r := &task.YieldReport{Version: y.rules.News.Order.Version}
 	if y.watch.Looks() {
-		r.Problem = y.look(ctx)
+		r.Problem = y.sampleProcesses(ctx)
 	}
 	r.Causes = y.watch.Causes(y.now())
-	r.Frozen = y.giveWay(r.Causes)
+	r.Frozen = y.applyToAttempts(r.Causes)
 	if yields := len(r.Causes) > 0; yields != (len(y.causes()) > 0) {
 		y.cfg.Log.Info("the owner's rules were checked", "yields", yields, "why", task.Map(r.Causes, task.YieldCause.String), "frozen", len(r.Frozen))
 	}
@@ -104,27 +107,29 @@ func (y *yielder) check(ctx context.Context) {
 	}
 }
 
-// giveWay releases, freezes or thaws each attempt, and returns those that are frozen.
-func (y *yielder) giveWay(causes []task.YieldCause) (frozen []task.Fence) {
+// applyToAttempts releases or freezes attempts if there are causes to yield, and thaws them if there are none. It returns the fences of the
+// frozen attempts. An attempt that cannot be frozen is released, if its stage is known.
+func (y *yielder) applyToAttempts(causes []task.YieldCause) (frozen []task.Fence) {
 	for _, step := range y.leases.yieldSteps(causes, y.cfg.Clock.Boot()) {
 		x := step.attempt.Execution()
 		switch {
-		case step.do == task.OnYieldFinish:
+		case step.action == task.OnYieldFinish:
 			y.cfg.Runner.Thaw(x)
 			y.leases.setFrozen(step.attempt, false, y.cfg.Clock.Boot())
-		case step.do == task.OnYieldFreeze && y.cfg.Runner.Freeze(x):
+		case step.action == task.OnYieldFreeze && y.cfg.Runner.Freeze(x):
 			y.leases.setFrozen(step.attempt, true, y.cfg.Clock.Boot())
 			frozen = append(frozen, step.attempt.Fence)
 		case !step.provisional:
-			y.stopper.do(y.leases.release(step.attempt, step.grace, y.cfg.Clock.Boot()))
+			y.stopper.execute(y.leases.release(step.attempt, step.grace, y.cfg.Clock.Boot()))
 		}
 	}
 	return frozen
 }
 
-// look passes the machine's processes to the watch. If they cannot be listed, it returns the reason.
-func (y *yielder) look(ctx context.Context) (problem string) {
-	sight, err := y.lookout.look(ctx, y.cfg)
+// sampleProcesses lists the machine's other programs and their load, and passes them to y.watch. It returns the error text if the listing fails,
+// and "" otherwise.
+func (y *yielder) sampleProcesses(ctx context.Context) (problem string) {
+	sight, err := y.lister.list(ctx, y.cfg)
 	switch {
 	case err != nil:
 		y.watch.Blind(y.now())
@@ -135,59 +140,61 @@ func (y *yielder) look(ctx context.Context) (problem string) {
 	return ""
 }
 
-// lookout lists the processes of the machine in the background, because reading one of them can hang.
-type lookout struct {
+// processLister lists the processes of the machine in the background, because reading one of them can hang.
+type processLister struct {
 	done   chan struct{} // nil if no call is under way
 	began  time.Duration
-	sight  yield.Sight // the result, once done is closed
-	failed error
+	result yield.Sight // the result, once done is closed
+	err    error
 }
 
-// look returns nil and no error if the list is not ready yet.
-func (l *lookout) look(ctx context.Context, cfg *Config) (*yield.Sight, error) {
+// list starts a listing of the machine's processes unless one is in progress, and waits up to listWait for the result. It returns nil and no
+// error if the list is not ready yet, and an error once the listing has taken longer than listTimeout.
+func (l *processLister) list(ctx context.Context, cfg *Config) (*yield.Sight, error) {
 	if l.done == nil {
 		done := make(chan struct{})
 		l.done, l.began = done, cfg.Clock.Awake()
 		go func() { // nothing waits for it, because it may hang
 			defer close(done)
-			l.sight, l.failed = cfg.Runner.Others(ctx)
+			l.result, l.err = cfg.Runner.Others(ctx)
 		}()
 	}
-	async.WaitFor(ctx, cfg.Clock, lookWait, l.done)
+	async.WaitFor(ctx, cfg.Clock, listWait, l.done)
 	select {
 	case <-l.done:
 		l.done = nil
-		return &l.sight, l.failed
+		return &l.result, l.err
 	default:
 	}
-	if cfg.Clock.Awake()-l.began > lookHangs {
+	if cfg.Clock.Awake()-l.began > listTimeout {
 		return nil, errors.New("listing its processes hangs")
 	}
 	return nil, nil
 }
 
-// recall restores the rules from before the node restarted.
-func (y *yielder) recall() {
+// loadRules restores the yield rules and busy periods from the Store after a restart. It logs an unreadable record and starts without rules.
+func (y *yielder) loadRules() {
 	records, err := y.cfg.Store.All()
 	y.stored = records[yieldKey]
 	if err == nil && y.stored != nil {
-		err = wire.Read(y.stored, &y.kept)
+		err = wire.Read(y.stored, &y.rules)
 	}
 	if err != nil {
 		y.cfg.Log.Warn("cannot read the rules for yielding; waiting for those of the leader", "error", err)
-		y.kept = keptRules{}
+		y.rules = storedRules{}
 	}
 	now := y.now()
-	y.watch.Follow(y.kept.News.Order, y.kept.News.Left-task.Millis(max(now.Wall.UnixMilli()-y.kept.Heard, 0)), now)
-	y.watch.Recall(y.kept.BusyPeriods, now)
+	y.watch.Follow(y.rules.News.Order, y.rules.News.Left-task.Millis(max(now.Wall.UnixMilli()-y.rules.Heard, 0)), now)
+	y.watch.Recall(y.rules.BusyPeriods, now)
 }
 
-// keep stores the rules if they have changed. After a failure the next check tries again.
-func (y *yielder) keep() {
+// saveRules writes the yield rules and busy periods to the Store if they have changed, or deletes the record if there are no rules. After a
+// failure the next check tries again.
+func (y *yielder) saveRules() {
 	var record []byte
-	y.kept.BusyPeriods = y.watch.BusyPeriods()
-	if y.kept.News.Order.Version > 0 {
-		record = wire.Append(nil, &y.kept)
+	y.rules.BusyPeriods = y.watch.BusyPeriods()
+	if y.rules.News.Order.Version > 0 {
+		record = wire.Append(nil, &y.rules)
 	}
 	var err error
 	switch {

@@ -38,7 +38,7 @@ var bootTypes = map[string][]string{
 	"lanjobs/task":              {"Deadlines", "Turn", "waiter"},
 	"lanjobs/task/runner":       {"attempt", "target", "Held", "record", "deadlineNotes", "link"},
 	"lanjobs/task/runner/guard": {"attempt", "stopping", "freezeState", "holdState", "Message", "guard", "meter", "nodeConn"}, // a Message never leaves its machine
-	"lanjobs/node/worker":       {"attempt", "stopping", "lease", "shortLease", "renewal", "extension", "nextCheck", "gapWatch", "yieldState", "session"},
+	"lanjobs/node/worker":       {"attempt", "stopRequest", "lease", "shortestLease", "renewal", "deadlineUpdate", "nextCheck", "pauseDetector", "yieldState", "session"},
 }
 
 func TestBootClocksStayOnTheirMachine(t *testing.T) {
