@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	"lanjobs/cli/localnode/service"
-	"lanjobs/node"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/members/joining"
 	"lanjobs/node/raft/recovery"
@@ -51,30 +50,6 @@ type Node interface {
 type Hardware struct {
 	Clock        task.Clock
 	HideCPUSpeed bool // see local.Config
-}
-
-// RealNodes returns the real implementation of Nodes.
-func RealNodes(hardware Hardware) Nodes {
-	return Nodes{
-		Config: func() local.Config {
-			cfg := local.DefaultConfig()
-			cfg.Clock = hardware.Clock
-			cfg.HideCPUSpeed = hardware.HideCPUSpeed
-			return cfg
-		},
-		Open:   func(ctx context.Context, cfg local.Config) (Node, error) { return node.Open(ctx, cfg) },
-		Create: joining.CreateCluster,
-		Check:  node.CheckHere,
-		Fix:    node.FixHere,
-		Join:   joining.WithToken,
-		Find:   joining.FindClusters,
-		Locate: joining.FindPeer,
-		Carry:  joining.Carry,
-		Pair:   joining.WithCode,
-
-		StartFlags: local.StartFlags, ConfirmMachine: local.ConfirmMachine,
-		Restore: recovery.Restore, SetAside: func(cfg local.Config) error { return local.SetAside(cfg.DataDir) }, CheckBackup: recovery.Check,
-	}
 }
 
 // Services gives access to the service managers. Tests replace it.
