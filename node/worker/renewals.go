@@ -79,7 +79,7 @@ func (r *renewals) abort(f *renewal) {
 	f.cancel()
 }
 
-// detach detaches leases from a renewal request, so that the next request can include them. Callers hold the mutex.
+// detach removes the in-flight mark from the leases of a renewal request, so that the next request can include them. Callers hold the mutex.
 func (r *renewals) detach(f *renewal) {
 	f.detached = true
 	for _, t := range f.fences {
