@@ -476,18 +476,6 @@ func (j *Job) UnsavedShards(stage int) UnsavedShards {
 	return endangered
 }
 
-// IsEarly reports whether a warning is about a loss that has not happened yet or that grows while the job runs, so that the user can still act on
-// it.
-func (j *Job) IsEarly(w Warning) bool {
-	switch w.Kind {
-	case WarnCheckpointFile, WarnDroppedFile, WarnReplacedOutput, WarnHalfWritten, WarnNoMatch, WarnSaveFailed:
-		return true
-	case WarnUnsaved:
-		return !j.UnsavedShards(w.Stage).Resumed
-	}
-	return false
-}
-
 // NoteCheckpointFile is the command that warns that a task has written into the file LANJOBS_CHECKPOINT, which saves nothing. It requires a valid
 // lease. The next checkpoint of the stage removes the warning, because a script may use that file as its own note.
 type NoteCheckpointFile struct {

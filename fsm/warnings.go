@@ -76,6 +76,18 @@ func (e stageEdit) dropWarning(kind WarningKind) {
 	}
 }
 
+// IsEarly reports whether a warning is about a loss that has not happened yet or that grows while the job runs, so that the user can still act on
+// it.
+func (j *Job) IsEarly(w Warning) bool {
+	switch w.Kind {
+	case WarnCheckpointFile, WarnDroppedFile, WarnReplacedOutput, WarnHalfWritten, WarnNoMatch, WarnSaveFailed:
+		return true
+	case WarnUnsaved:
+		return !j.UnsavedShards(w.Stage).Resumed
+	}
+	return false
+}
+
 // maxProgramsLength bounds Warning.Programs, because warnings do not count toward the weight of a job.
 const maxProgramsLength = 100
 
@@ -382,18 +394,6 @@ func (sh *Shard) lastRun() *task.AttemptRecord {
 		}
 	}
 	return nil
-}
-
-// positions returns the range of positions that the shard covers: see Job.positionsOf.
-func (e shardEdit) positions() task.ShardRange { return e.j.positionsOf(e.i, e.k) }
-
-// positionsOf returns the range of positions that a shard covers: the indexes of its items in the list, the numbers of its range, or else just
-// its own number.
-func (j *Job) positionsOf(stage, shard int) task.ShardRange {
-	if r, ranged := j.RangeOf(stage, shard); ranged {
-		return r
-	}
-	return task.ShardRange{Start: int64(shard), End: int64(shard) + 1}
 }
 
 // HasRepeatedWork reports whether some work of the job has run more than once in a workdir.
