@@ -207,7 +207,7 @@ func (e shardEdit) splitOffFinishedItems(end task.End, verdict task.Verdict, pri
 // buffer, and what the current item has printed would appear twice after a retry. outputKnown says whether the worker has reported where the
 // output of the finished items ends.
 func (e shardEdit) mustRerunForOutput(end task.End, verdict task.Verdict, outputKnown bool) bool {
-	if e.j.Spec.Reader != task.ReaderInOrder || e.j.Stops(e.i) || e.st.Stopping {
+	if e.j.Spec.Reader != task.ReaderInOrder || e.isStopping() {
 		return false
 	}
 	counted := verdict == task.VerdictRetry || verdict == task.VerdictElsewhere
@@ -640,8 +640,8 @@ func (j *Job) storesFailedBatches() bool {
 // repeats.
 func (e shardEdit) changedItems(reported []int64) []int64 {
 	r := e.positions()
-	wouldBeHalved := r.Len() > 1 && e.sh.extra().Taken == nil && !e.j.Stops(e.i) && !e.st.Stopping
-	if len(reported) == 0 || !wouldBeHalved || !e.spec.ProtectsItemFiles() {
+	wouldBeBisected := r.Len() > 1 && e.sh.extra().Taken == nil && !e.isStopping()
+	if len(reported) == 0 || !wouldBeBisected || !e.spec.ProtectsItemFiles() {
 		return nil
 	}
 	var sorted []int64 = slices.Sorted(slices.Values(reported))

@@ -274,7 +274,7 @@ func (e shardEdit) failCancelled(o task.Outcome, printed *task.Printed) shardEdi
 	e.isolateCurrentItem()
 	e.updateExtra((*Extra).stopFallingBack)
 	to := task.ShardFailed
-	if e.j.Stops(e.i) || e.st.Stopping {
+	if e.isStopping() {
 		to = task.ShardCancelled
 	}
 	e.endWithoutSuccess(o, false, to, 0)

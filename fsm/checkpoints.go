@@ -198,16 +198,8 @@ func (j *Job) storesCheckpointing() bool {
 		x := sh.extra()
 		return len(x.Checkpoint.Output) > 0 || x.CheckpointFiles != nil || x.Unsaved != task.Unsaved{} || x.ResumedWithout || x.SavedAt != 0
 	}
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		for k := range st.Len() {
-			if has(st.At(k)) {
-				return true
-			}
-		}
-		if slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return has(&kept.Shard) }) {
-			return true
-		}
+	if j.hasShard(has) {
+		return true
 	}
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnsaved || w.Kind == WarnCheckpointFile })
 }

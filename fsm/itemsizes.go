@@ -107,10 +107,7 @@ func (st *Stage) SharedBytes() int64 { return st.sizeInfo().shared }
 // OwnBytes returns the size of the input files that belong to a shard's own items, without the files that every shard gets.
 func (j *Job) OwnBytes(stage, shard int) int64 {
 	before := j.Stages[stage].sizeInfo().before
-	r, ranged := j.RangeOf(stage, shard)
-	if !ranged {
-		r = task.ShardRange{Start: int64(shard), End: int64(shard) + 1}
-	}
+	r := j.positionsOf(stage, shard)
 	if r.Start < 0 || r.End >= int64(len(before)) {
 		return 0
 	}

@@ -59,17 +59,5 @@ func (st *Stage) Reports() (all []task.File) {
 
 // storesReports reports whether a shard of the job stores something that needs task.Reporting.
 func (j *Job) storesReports() bool {
-	hasReports := func(sh *Shard) bool { return sh.extra().reportCount() > 0 }
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		for k := range st.Len() {
-			if hasReports(st.At(k)) {
-				return true
-			}
-		}
-		if slices.ContainsFunc(st.Kept, func(kept KeptShard) bool { return hasReports(&kept.Shard) }) {
-			return true
-		}
-	}
-	return false
+	return j.hasShard(func(sh *Shard) bool { return sh.extra().reportCount() > 0 })
 }

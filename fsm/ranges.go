@@ -92,7 +92,7 @@ func (e shardEdit) reserveForSplit() shardEdit {
 // nothing if that part is empty, the job or stage is stopping, or maySplit is false.
 func (e shardEdit) splitOffTail(from int64) bool {
 	r, _ := e.j.RangeOf(e.i, e.k)
-	if from >= r.End || e.j.Stops(e.i) || e.st.Stopping || !e.maySplit() {
+	if from >= r.End || e.isStopping() || !e.maySplit() {
 		return false
 	}
 	e.splitRange(task.ShardRange{Start: r.Start, End: from}, task.ShardRange{Start: from, End: r.End}).enqueue()

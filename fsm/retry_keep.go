@@ -119,10 +119,7 @@ func (j *Job) itemFingerprints(stage int, items []string) []string {
 func (e stageEdit) setAside(inputs []string) {
 	kept := make([]KeptShard, 0, e.st.Len())
 	for _, k := range e.j.InOrder(e.i) {
-		r, isBatch := e.j.RangeOf(e.i, k)
-		if !isBatch {
-			r = task.ShardRange{Start: int64(k), End: int64(k) + 1}
-		}
+		r := e.j.positionsOf(e.i, k)
 		e.shard(k).dropComingFiles() // their machine knows the shard only by its old number
 		kept = append(kept, KeptShard{Number: k, Inputs: inputs[r.Start:r.End], Shard: *e.st.At(k)})
 	}

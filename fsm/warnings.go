@@ -368,7 +368,7 @@ func (e shardEdit) noteSuccessAfterFailure() {
 // noteFinishedItemsRepeat warns that the items which an unsuccessful attempt has finished will run again, unless the job or stage is stopping.
 func (e shardEdit) noteFinishedItemsRepeat(end task.End, items task.ShardRange) {
 	switch {
-	case e.j.Stops(e.i) || e.st.Stopping:
+	case e.isStopping():
 	case end.Interrupted():
 		e.noteRepeat(WarnStartedOver, items)
 	default:
