@@ -551,6 +551,7 @@ func (*NoteObstacle) Needs() task.Feature { return task.AutoSaving }
 // maxObstacleDetail bounds Warning.Name for an obstacle, because warnings do not count toward the weight of a job.
 const maxObstacleDetail = 300
 
+// apply adds the warning that corresponds to the obstacle's kind.
 func (c *NoteObstacle) apply(s *State) Result {
 	kind, isKnown := warningOfObstacle[c.Obstacle.Kind]
 	if !isKnown {

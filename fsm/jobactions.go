@@ -109,6 +109,7 @@ func (c *SetJob) Needs() task.Feature {
 	return task.Feature{}
 }
 
+// apply performs the action. Result.Existed is true for a duplicate request, and if the job already has that pause state or priority.
 func (c *SetJob) apply(s *State) Result {
 	j, done := s.jobForRequest(c.Job, c.RequestID)
 	switch {
@@ -180,6 +181,7 @@ func (c *ExpireJob) Needs() task.Feature {
 	return task.Feature{}
 }
 
+// apply stops the job if its time limit has passed, or ends the stage SetupOf.
 func (c *ExpireJob) apply(s *State) Result {
 	j := s.Jobs.Get(c.Job)
 	if j == nil {
