@@ -45,11 +45,11 @@ var allowedImports = map[string]string{
 
 // allowedMapRanges are the functions that may range over a map, each with why the order does not matter.
 var allowedMapRanges = map[string]string{
-	"Leases.Each":       "says so; the leader's, not Apply's",
-	"Leases.Lapsed":     "sorts what it gathers; the leader's, not Apply's",
-	"Leases.tighten":    "takes the least",
-	"resultIndex.names": "sorts what it gathers",
-	"specs.index":       "adds up",
+	"Leases.Each":               "says so; the leader's, not Apply's",
+	"Leases.Lapsed":             "sorts what it gathers; the leader's, not Apply's",
+	"Leases.refreshEarliestDue": "takes the least",
+	"resultIndex.names":         "sorts what it gathers",
+	"specs.index":               "adds up",
 }
 
 func TestTheLedgerIsPure(t *testing.T) {

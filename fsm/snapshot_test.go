@@ -16,7 +16,7 @@ import (
 
 // notStored lists the fields that a snapshot leaves out, with the reasons. Every other field below State must survive one.
 var notStored = map[string]string{
-	"State.Leases": "rebuilt from the shards", "State.specs": "rebuilt from the jobs and schedules", "State.waits": "rebuilt from the shards",
+	"State.Leases": "rebuilt from the shards", "State.specs": "rebuilt from the jobs and schedules", "State.retryTimers": "rebuilt from the shards",
 	"State.bound": "only used while an entry is applied", "Jobs.stages": "a count", "Jobs.extras": "a count", "Job.extras": "a count", "Spec.size": "derived from the spec",
 	"State.audit":     "only used while an entry is applied",
 	"Stage.cancelled": "counted from the shards",
@@ -29,11 +29,11 @@ var notStored = map[string]string{
 	"Spec.speedKeys": "derived from the spec", "Stage.sizes": "derived from the spec and from earlier stages",
 	"Stage.results": "an index", "Stage.lostItems": "counted from the shards", "Stage.restarts": "counted from the shards", "Job.kvWeight": "a sum",
 	"Stage.lostExcused": "counted from the shards", "Jobs.slotless": "an index", "Jobs.execs": "an index", "Schedules.stopped": "only used while an entry is applied",
-	"Spec.newest": "derived from the spec", "Spec.users": "a count",
+	"Spec.newestFeature": "derived from the spec", "Spec.users": "a count",
 	"Queue.Active": "counted from the leases", "Job.person": "derived from By", "Queue.jobs": "rebuilt from the jobs", "Queue.users": "a count",
 	"Schedules.runs": "rebuilt from the jobs", "Schedules.retries": "rebuilt from the jobs", "Schedules.ended": "only used while a command is applied", "Schedules.changes": "only compared within one process",
-	"Schedules.followers": "an index", "Schedules.successes": "only used while a command is applied",
-	"Keys.at": "an index", "Keys.ends": "rebuilt from the keys", "Keys.weight": "a sum",
+	"Schedules.followers": "an index", "Schedules.triggers": "only used while a command is applied",
+	"Keys.at": "an index", "Keys.expiries": "rebuilt from the keys", "Keys.weight": "a sum",
 }
 
 // settable returns a struct's field in a form that can be read and set, even if it is not exported.

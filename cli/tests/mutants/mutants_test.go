@@ -60,7 +60,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"waiting for a slot costs nothing", "task", "SlotQueue.Overdue", "return nil"},
 	{"waiting for a slot costs nothing", "fsm", "GiveBack.apply", "for _, f := range c.Fences { if l := s.Leases.Get(f); l != nil { s.editLeased(l).endAttempt(task.NoSlot(), nil) } }"},
 	{"dangerous shards stop", "fsm", "shardEdit.countNodeDown", "return false"},
-	{"one run per planned time", "fsm", "Schedules.undecided", "i, _ := ss.find(name); return i, nil"},
+	{"one run per planned time", "fsm", "Schedules.findForNewRun", "i, _ := ss.find(name); return i, nil"},
 	{"one run per success", "fsm", "Schedules.queueFollowers", "if j.State.Successful() { ss.triggers = append(ss.triggers, followerTrigger{j.Spec.Name, j.ID, 0}) }"},
 	{"one run per success", "fsm", "Schedules.index", "ss.runs, ss.followers = map[string][]int{}, map[string][]string{}; return"},
 	{"queue limits always hold", "fsm", "Queue.Room", "return math.MaxInt"},
