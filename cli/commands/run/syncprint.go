@@ -77,11 +77,11 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 	p.printed++
 	o := p.executor.request.Output
 	if !o.Table && !o.Records {
-		return p.printText(row.Answer)
+		return p.printText(row.Output)
 	}
 	ended := follow.Ended{Record: follow.Record{State: task.ShardPending.String()}}
-	if row.Answer != nil {
-		if err := json.Unmarshal(row.Answer.Facts, &ended); err != nil {
+	if row.Output != nil {
+		if err := json.Unmarshal(row.Output.Facts, &ended); err != nil {
 			return fmt.Errorf("the record of --sync cannot be read: %w", err)
 		}
 	}
@@ -96,13 +96,13 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 	}
 	ended.Reason = cmp.Or(ended.Reason, row.Why)
 	var stdout, stderr *io.SectionReader
-	if row.Answer != nil {
-		stdout, stderr = row.Answer.Stdout, row.Answer.Stderr
+	if row.Output != nil {
+		stdout, stderr = row.Output.Stdout, row.Output.Stderr
 	}
 	return follow.WriteRecord(p.out, ended.Record, p.series.Rows.Columns, stdout, stderr)
 }
 
-func (p *rowPrinter) printText(a *syncer.Answer) error {
+func (p *rowPrinter) printText(a *syncer.RowOutput) error {
 	if a == nil || p.shown {
 		return nil
 	}
@@ -136,10 +136,10 @@ func (p *rowPrinter) tableRow(ended *follow.Ended, row syncer.Outcome) itemtable
 		name, _ := filepath.Rel(p.series.Into, path) // all results are below that folder
 		r.Results = append(r.Results, filepath.ToSlash(name))
 	}
-	if row.Answer == nil {
+	if row.Output == nil {
 		return r
 	}
-	first, second := row.Answer.Stdout, row.Answer.Stderr
+	first, second := row.Output.Stdout, row.Output.Stderr
 	if ended.Failure != "" {
 		first, second = second, first
 	}

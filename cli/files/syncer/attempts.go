@@ -10,13 +10,13 @@ import (
 	"lanjobs/task"
 )
 
-// This file has what the record keeps about jobs that have ended: the attempt behind each entry, and a note for each job. retries.go compares
-// both with the ledger.
+// This file has what the manifest stores about ended jobs: the attempt behind each entry, and a note for each job. retries.go compares both with the
+// ledger.
 
-// attempt identifies the run of a task whose outcome an entry has.
+// attempt identifies the run of a task that an entry's outcome comes from.
 type attempt struct {
 	job task.JobID
-	// fence grows with each attempt in the cluster. It is 0 if nothing has arrived from the task.
+	// fence is the attempt's fencing token, which grows with each attempt in the cluster. It is 0 if nothing has arrived from the task.
 	fence task.Fence
 	// source is the fingerprint of the source when the job was submitted.
 	source uint64
@@ -25,33 +25,34 @@ type attempt struct {
 // fingerprint returns a number that changes with any change to a file, also if its size and date are restored.
 func (s Stamp) fingerprint() uint64 { return uint64(s.Size + s.Modified + s.Touched) }
 
-// attemptMark separates the parts of an attempt, which a record stores in the field of the awaited job. No job has such an id, so a release
-// before 0.13.0 takes it for a deleted job, and clears the field when it changes the entry.
-const attemptMark = "@"
+// attemptSeparator separates the parts of an attempt, which the manifest stores in the field of the awaited job. No job id contains it, so a release
+// before 0.13.0 takes the field for a deleted job, and clears it when it changes the entry.
+const attemptSeparator = "@"
 
-// jobField returns the awaited job of an entry, or else its last attempt.
+// jobField encodes the id of the job that the entry awaits or, if there is none, the entry's last attempt.
 func (e *entry) jobField() string {
 	if e.job != "" || e.last.job == "" {
 		return string(e.job)
 	}
 	fence := strconv.FormatUint(uint64(e.last.fence), 36)
-	return string(e.last.job) + attemptMark + fence + attemptMark + strconv.FormatUint(e.last.source, 36)
+	return string(e.last.job) + attemptSeparator + fence + attemptSeparator + strconv.FormatUint(e.last.source, 36)
 }
 
+// parseJobField is the inverse of jobField.
 func (e *entry) parseJobField(text string) {
-	job, rest, hasEnded := strings.Cut(text, attemptMark)
+	job, rest, hasEnded := strings.Cut(text, attemptSeparator)
 	if !hasEnded {
 		e.job = task.JobID(job)
 		return
 	}
-	fenceText, sourceText, _ := strings.Cut(rest, attemptMark)
+	fenceText, sourceText, _ := strings.Cut(rest, attemptSeparator)
 	fence, _ := strconv.ParseUint(fenceText, 36, 64) // the line has its checksum
 	source, _ := strconv.ParseUint(sourceText, 36, 64)
 	e.last = attempt{job: task.JobID(job), fence: task.Fence(fence), source: source}
 }
 
-// Attempted notes that a result or the answer of an item comes from the attempt with this fence. Call it before Expect, Answered and Arrived.
-// If an item gets parts of two attempts, the earlier one counts, so that the later one is fetched whole.
+// Attempted notes the fencing token of the attempt that an item's result or output comes from. Call it before Expect, RecordOutput and Arrived. If an
+// item gets parts of two attempts, the lower token is kept, so that the later attempt is fetched again in full.
 func (d *Delivery) Attempted(item string, fence task.Fence) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -60,24 +61,25 @@ func (d *Delivery) Attempted(item string, fence task.Fence) {
 	}
 }
 
-// stopAwaiting turns the awaited job of an item's entry into its last attempt.
+// stopAwaiting clears the job that e awaits, and stores it in e.last with the item's fencing token. The caller must put e.
 func (d *Delivery) stopAwaiting(item string, e *entry) {
 	e.last = attempt{job: e.job, fence: d.fences[item], source: e.fingerprint()}
 	e.job = ""
 }
 
-// jobNote is what the record knows about a job of the line.
+// jobNote is what the manifest stores about a job, so that a later run can tell whether the job's retries are usable.
 type jobNote struct {
 	work    string // Line.Work of its entries
-	inputs  string // the result of jobInputs at its submit
+	inputs  string // the result of jobInputs when the note was made
 	version string // from Ledger.Versions, at the last comparison; "" before the first
 }
 
-// jobMark begins the path of the entry that stores a jobNote. That entry has the state stateWork, so no release takes it for a source.
-const jobMark = "job "
+// jobNotePrefix begins the path of the entry that stores a jobNote. That entry has the state stateWork, so no release takes it for a source.
+const jobNotePrefix = "job "
 
-func (r *record) noteOf(job task.JobID) (note jobNote, exists bool) {
-	e := r.about(jobMark+string(job), stateWork)
+// noteOf returns the stored note of a job, and whether there is one.
+func (r *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
+	e := r.lookup(jobNotePrefix+string(job), stateWork)
 	if e == nil {
 		return note, false
 	}
@@ -85,23 +87,24 @@ func (r *record) noteOf(job task.JobID) (note jobNote, exists bool) {
 	return note, true
 }
 
-func (r *record) putNote(job task.JobID, note jobNote) {
+// putNote stores the note of a job.
+func (r *manifest) putNote(job task.JobID, note jobNote) {
 	text := strings.Join([]string{note.work, note.inputs, note.version}, " ")
-	r.put(entry{content: content{path: jobMark + string(job)}, state: stateWork, note: text})
+	r.put(entry{snapshot: snapshot{path: jobNotePrefix + string(job)}, state: stateWork, note: text})
 }
 
-// notedJob returns the job whose note an entry stores, or "".
+// notedJob returns the id of the job if the entry stores a jobNote, and "" otherwise.
 func (e *entry) notedJob() task.JobID {
 	if e.state != stateWork {
 		return ""
 	}
-	if job, isNote := strings.CutPrefix(e.path, jobMark); isNote {
+	if job, isNote := strings.CutPrefix(e.path, jobNotePrefix); isNote {
 		return task.JobID(job)
 	}
 	return ""
 }
 
-func (r *record) hasJobNotes() bool {
+func (r *manifest) hasJobNotes() bool {
 	for _, e := range r.entries {
 		if e.notedJob() != "" {
 			return true
@@ -110,14 +113,15 @@ func (r *record) hasJobNotes() bool {
 	return false
 }
 
-// latestJob returns the job that has or had the source of an entry, or "".
+// latestJob returns the job that the entry awaits, or else the job of its last attempt, or "".
 func (e *entry) latestJob() task.JobID { return cmp.Or(e.job, e.last.job) }
 
 // maxUnusedNotes bounds the notes of jobs that no entry names. They let hasWorkOf recognise the files of such a job. When there are
 // more, all are dropped.
 const maxUnusedNotes = 100
 
-func (r *record) dropUnusedNotes() {
+// dropUnusedNotes deletes all job notes that no entry refers to, but only if there are more than maxUnusedNotes.
+func (r *manifest) dropUnusedNotes() {
 	isUsed := map[task.JobID]bool{}
 	for _, e := range r.entries {
 		isUsed[e.latestJob()] = true
@@ -136,17 +140,18 @@ func (r *record) dropUnusedNotes() {
 	}
 }
 
-// noteJob lets later comparisons follow a job. work is that of one of its entries. A job that the ledger cannot describe is not followed.
-func (r *pass) noteJob(ctx context.Context, job task.JobID, work string) {
-	if _, exists := r.record.noteOf(job); exists || r.line.Ledger == nil {
+// noteJob stores a jobNote for a job that has none, so that checkRetries follows the job. work is the entry.work of one of its items. If the ledger
+// cannot describe the job, no note is stored.
+func (r *syncRun) noteJob(ctx context.Context, job task.JobID, work string) {
+	if _, exists := r.manifest.noteOf(job); exists || r.line.Ledger == nil {
 		return
 	}
 	if inputs, err := r.line.jobInputs(ctx, job); err == nil {
-		r.record.putNote(job, jobNote{work: withoutExtra(work), inputs: inputs})
+		r.manifest.putNote(job, jobNote{work: withoutExtra(work), inputs: inputs})
 	}
 }
 
-// jobInputs returns a digest of what any task of a job would get now, besides its item.
+// jobInputs returns a digest of the inputs that all tasks of a job would get now: the job's work in the ledger, and the stamps of the watched files.
 func (l *Line) jobInputs(ctx context.Context, job task.JobID) (string, error) {
 	work, err := l.Ledger.Work(ctx, job)
 	watched := task.Map(l.Watched, func(file File) Stamp {

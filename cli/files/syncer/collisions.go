@@ -5,14 +5,15 @@ import "slices"
 // This file compares the steps of a plan with each other. Two items collide if one is the result of the other, or if both would make the
 // same result.
 
-// resolveCollisions leaves out the items that are results of others, and lets only one item have each result.
+// resolveCollisions sets LeaveOut for each item that is itself a result of another item, and Refuse for one whose result path another item has
+// claimed.
 func (pl *planner) resolveCollisions() {
 	if len(pl.plan.Steps) == 0 {
 		return
 	}
 	isItem := pl.paths.itemPaths(pl.line)
 	expectedBy := pl.stepsByExistingResult()
-	claimedBy := newByFile[*Step](pl.paths.spellings)
+	claimedBy := newPathMap[*Step](pl.paths.pathMatcher)
 	for _, s := range pl.plan.Steps {
 		switch {
 		case pl.isResultOfOtherItem(s.source.path, isItem):
@@ -26,9 +27,9 @@ func (pl *planner) resolveCollisions() {
 	}
 }
 
-// stepsByExistingResult indexes the steps by the files that are in the places of their results. A step's own source does not count.
-func (pl *planner) stepsByExistingResult() byFile[*Step] {
-	steps := newByFile[*Step](pl.paths.spellings)
+// stepsByExistingResult indexes the steps by those of their result paths at which a file exists. A step's own source does not count.
+func (pl *planner) stepsByExistingResult() pathMap[*Step] {
+	steps := newPathMap[*Step](pl.paths.pathMatcher)
 	for _, s := range pl.plan.Steps {
 		for _, r := range s.results {
 			if r.origin != absent && r.origin != theSource {
@@ -39,21 +40,21 @@ func (pl *planner) stepsByExistingResult() byFile[*Step] {
 	return steps
 }
 
-// isResultOfOtherItem reports whether a record has a file as the result of another item. The records of other lines count too, or two lines
-// in one folder would feed each other for ever.
+// isResultOfOtherItem reports whether a manifest lists the file at path as the result of another source in isItem. The manifests of other command
+// lines count too, or two commands in one folder would process each other's results for ever.
 func (pl *planner) isResultOfOtherItem(path string, isItem map[string]bool) bool {
 	isOtherItem := func(e *entry) bool { return e.path != path && isItem[e.path] }
 	return slices.ContainsFunc(pl.owners.byResult.find(path), isOtherItem)
 }
 
-// claimResults reserves the results that a step would make or adopt. It refuses the step if an earlier one has claimed one of them, unless
-// the record says that this step's item has had that result before.
-func (pl *planner) claimResults(s *Step, claimedBy byFile[*Step]) {
+// claimResults reserves, in claimedBy, the result paths of a step that starts or adopts. It refuses the step if another step has reserved one of the
+// paths, unless the manifest already lists that path as a result of this step's item.
+func (pl *planner) claimResults(s *Step, claimedBy pathMap[*Step]) {
 	if s.Action != Start && s.Action != Adopt {
 		return
 	}
-	recordedResults := pl.record.get(s.source.path).results
-	hadBefore := func(path string) bool { return len(pl.paths.at(path, recordedResults)) > 0 }
+	recordedResults := pl.manifest.get(s.source.path).results
+	hadBefore := func(path string) bool { return len(pl.paths.findIn(path, recordedResults)) > 0 }
 	for _, r := range s.results {
 		claimants := claimedBy.find(r.path)
 		if len(claimants) == 0 {
@@ -69,10 +70,10 @@ func (pl *planner) claimResults(s *Step, claimedBy byFile[*Step]) {
 	}
 }
 
-// takenBy returns a copy of r that belongs to another step.
-func (r found) takenBy(owner *Step) found {
+// takenBy returns a copy of r that is marked as the result of the step owner.
+func (r destination) takenBy(owner *Step) destination {
 	r.origin = taken
 	r.other = owner.source.path
-	r.rival = owner.Row
+	r.otherRow = owner.Row
 	return r
 }

@@ -13,61 +13,61 @@ type Action int
 // The values of Action.
 const (
 	Keep     Action = iota // its results are up to date
-	Adopt                  // no record has its results, but they are as new as the source
+	Adopt                  // no manifest lists its results, but they exist and are as new as the source
 	Start                  // it runs
-	Continue               // the job of an earlier run has it
+	Continue               // a job of an earlier run has the item; its results are collected
 	Wait                   // it is still being written
 	Skip                   // it has failed, and nothing has changed
 	Refuse                 // it cannot run until the user does something
 	LeaveOut               // it is the result of another item, or is gone
-	Question               // it is as the record says, but its results are in doubt
+	Question               // it matches the manifest, but its results are in doubt
 )
 
-// facts is what the record and the files say about an item.
+// facts is the input of decide: how an item's files compare with its entry in the manifest.
 type facts struct {
 	state                state
-	sameSource, sameWork bool // as in the record
+	sameSource, sameWork bool // as in the manifest
 	hasJob               bool
 	isReopened           bool // a retry in that job has succeeded
 	isRow                bool
-	passed               bool // this work in place has led to the source's content
+	alreadyApplied       bool // the source's content is the result of this work in place
 	complete             bool // all results exist
 	redo                 bool // its results are in doubt, and are to be made again
-	lacksAnswer          bool // the output of all rows is to be printed, and the record does not have all of this one's
+	lacksOutput          bool // the output of all rows is to be printed, and this row's is not fully cached
 	isAlwaysDue          bool // as in Line
-	wasDisturbed         bool // its task may have read other inputs than the record says
-	wasMadeOutside       bool // a job without the record has made a result
-	results              []found
+	inputsUncertain      bool // its task may have read other inputs than the manifest says
+	wasMadeOutside       bool // a job that the manifest does not know has made a result
+	results              []destination
 }
 
-// found is the place of a result.
-type found struct {
-	content
-	dir    string // where the paths start
-	source string
-	origin origin
-	other  string // the source that has taken it
-	rival  *Row   // set if that source is a row
-	fresh  bool   // it is as new as the source
+// destination describes the path of an expected result, and the file that is there now, if any.
+type destination struct {
+	snapshot
+	dir      string // the folder that the paths are relative to
+	source   string
+	origin   origin
+	other    string // if origin is taken: the source that owns the file
+	otherRow *Row   // set if other is a row
+	fresh    bool   // the file is at least as new as the inputs
 }
 
-// otherWork is the reason for an item whose work is not the one in the record.
-const otherWork = "the command, a parameter or a sent file has changed"
+// reasonWorkChanged is the reason shown for an item whose work digest differs from the recorded one.
+const reasonWorkChanged = "the command, a parameter or a sent file has changed"
 
-// decide returns what happens to an item, and why. It is pure.
+// decide returns the action for an item, and the reason to show to the user. It is a pure function.
 func decide(x facts, force, retryFailed bool) (Action, string) {
 	same := x.sameSource && x.sameWork
 	unrecorded := x.state == stateNew || x.state == stateFailed && same // lanjobs retry may have fetched the results
-	adoptable := x.complete && !slices.ContainsFunc(x.results, func(r found) bool { return r.origin != foreign || !r.fresh })
+	adoptable := x.complete && !slices.ContainsFunc(x.results, func(r destination) bool { return r.origin != foreign || !r.fresh })
 	switch {
 	case same && x.hasJob && x.isReopened:
 		return Continue, "a retry of its task has succeeded"
 	case same && x.hasJob:
 		return Continue, "an earlier run has started it"
 	case x.redo, x.isAlwaysDue:
-	case same && x.state == stateDone && x.complete && !x.lacksAnswer, x.passed:
+	case same && x.state == stateDone && x.complete && !x.lacksOutput, x.alreadyApplied:
 		return Keep, ""
-	case unrecorded && adoptable && !x.lacksAnswer:
+	case unrecorded && adoptable && !x.lacksOutput:
 		return Adopt, ""
 	case same && x.state == stateFailed && !retryFailed:
 		return Skip, "it has failed before"
@@ -84,7 +84,7 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		return Start, "its inputs are not known"
 	case x.wasMadeOutside:
 		return Start, "an earlier job has made its result with another command or from other inputs, or has left it in doubt"
-	case x.wasDisturbed:
+	case x.inputsUncertain:
 		return Start, "its last task may have read other inputs"
 	case x.state == stateNew:
 		return Start, "it is new"
@@ -93,7 +93,7 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	case !x.sameSource:
 		return Start, "it has changed"
 	case !x.sameWork:
-		return Start, otherWork
+		return Start, reasonWorkChanged
 	case x.state == stateFailed:
 		return Start, "it has failed before"
 	case x.state == stateDone && x.complete:
@@ -104,12 +104,13 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	return Start, "a result is missing"
 }
 
-// obstacle returns why a result may not take its place, or "".
-func (r found) obstacle(force bool) string {
+// obstacle returns a message that says why a new result may not be written to this destination, or "" if it may. force overrides every obstacle
+// except the result of another source.
+func (r destination) obstacle(force bool) string {
 	show := func(name string) string { return task.ShowFile(pathIn(r.dir, name)) }
 	switch {
-	case r.origin == taken && r.rival != nil:
-		return show(r.path) + " is the result of " + Item{Row: r.rival}.Show() + " too. Name the results after cells in which these rows differ"
+	case r.origin == taken && r.otherRow != nil:
+		return show(r.path) + " is the result of " + Item{Row: r.otherRow}.Show() + " too. Name the results after cells in which these rows differ"
 	case r.origin == taken && path.Base(r.other) == path.Base(r.source):
 		return show(r.path) + " is the result of " + show(r.other) + ". Rename one of the two sources, or move the result away if that one is an old copy"
 	case r.origin == taken:

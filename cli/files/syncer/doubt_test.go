@@ -105,18 +105,18 @@ func TestSourceThatMayBeCutOffIsInDoubtUntilItIsAccepted(t *testing.T) {
 func TestSourceThatHasShrunkIsInDoubt(t *testing.T) {
 	w := newWorld(t, "%.out")
 	w.checker, w.cfg.RetryFailed = textChecker{}, true
-	whole := strings.Repeat("1", 3*outlineBytes)
+	whole := strings.Repeat("1", 3*headSampleBytes)
 	madeInDoubt := Summary{Doubtful: 1, Made: 1, MadeInDoubt: 1, Jobs: 1}
 	for _, step := range []struct {
 		source      string
 		first, next Summary
 	}{
 		{whole, oneMade, Summary{Done: 1}},
-		{whole[:outlineBytes+1], madeInDoubt, oneDoubtful},
-		{whole[:2*outlineBytes], madeInDoubt, oneDoubtful}, // the copy was interrupted again
+		{whole[:headSampleBytes+1], madeInDoubt, oneDoubtful},
+		{whole[:2*headSampleBytes], madeInDoubt, oneDoubtful}, // the copy was interrupted again
 		{whole, oneMade, Summary{Done: 1}},
-		{strings.Repeat("2", 2*outlineBytes), oneMade, Summary{Done: 1}}, // a camera has used the name again
-		{strings.Repeat("2", outlineBytes), madeInDoubt, oneDoubtful},
+		{strings.Repeat("2", 2*headSampleBytes), oneMade, Summary{Done: 1}}, // a camera has used the name again
+		{strings.Repeat("2", headSampleBytes), madeInDoubt, oneDoubtful},
 	} {
 		w.write("a.src", step.source)
 		w.wantRun(step.first)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/system/fileop"
 )
 
-// file is a file on the disk that is compared with recorded contents. It is read at most once, and only if a size is equal.
+// file is a file on disk with its stamp and a lazily computed checksum. Comparisons read the file at most once, and only if the sizes are equal.
 type file struct {
 	path string // absolute
 	Stamp
@@ -21,6 +21,7 @@ type file struct {
 	sumOfRow func(context.Context) task.Sum
 }
 
+// checksum returns the file's checksum, or "" if the file cannot be read. The first call computes it, and later calls return the cached value.
 func (f *file) checksum(ctx context.Context) task.Sum {
 	switch {
 	case f.read:
@@ -33,46 +34,47 @@ func (f *file) checksum(ctx context.Context) task.Sum {
 	return f.sum
 }
 
-// has reports whether the file is known to have a content.
-func (f *file) has(ctx context.Context, c content) bool {
+// matches reports whether the file has the size and checksum of c. It returns false if c has no checksum.
+func (f *file) matches(ctx context.Context, c snapshot) bool {
 	return c.sum != "" && c.Size == f.Size && c.sum == f.checksum(ctx)
 }
 
-// mayHave reports whether the file may have a content. The size alone decides if the content has no checksum, or the file cannot be read.
-// The date would not do: a copy has another one, and an edit may keep a coarse one.
-func (f *file) mayHave(ctx context.Context, c content) bool {
+// mayMatch reports whether the file may have the content of c. The size alone decides if c has no checksum, or the file cannot be read. The mtime
+// would not do: a copy has another one, and an edit may keep a coarse one.
+func (f *file) mayMatch(ctx context.Context, c snapshot) bool {
 	if c.Size != f.Size {
 		return false
 	}
 	return c.sum == "" || f.checksum(ctx) == "" || f.sum == c.sum
 }
 
-// isUnchanged reports whether nobody has touched the file since the first look at it.
+// isUnchanged stats the file again, and reports whether its whole stamp, ctime included, is still the same.
 func (f *file) isUnchanged() bool {
 	now, err := StampOf(f.path)
 	return err == nil && now == f.Stamp
 }
 
-// A checksum lets a later run know a file whose date has changed. Reading a whole library for that would delay the work for hours, so a run
+// A checksum lets a later run recognise a file whose mtime has changed. Reading a whole library for that would delay the work for hours, so a run
 // reads only so much before each job, and as much for the files that it adopts. A small file counts for the time that a disk needs to find it.
 const (
-	readAheadBytes = 256 << 20
-	bytesPerSeek   = 64 << 10
+	hashBudgetBytes = 256 << 20
+	bytesPerSeek    = 64 << 10
 )
 
-// readAhead is what is left of readAheadBytes.
-type readAhead int64
+// hashBudget is how many bytes may still be read for optional checksums. It starts at hashBudgetBytes.
+type hashBudget int64
 
-// sumOf returns the checksum of a file, or "" if it is too large for what is left.
-func (left *readAhead) sumOf(ctx context.Context, path string, size int64) task.Sum {
+// sumOf charges a file's size to the budget and returns its checksum. It returns "" if the budget does not cover the file.
+func (left *hashBudget) sumOf(ctx context.Context, path string, size int64) task.Sum {
 	if !left.spend(size) {
 		return ""
 	}
 	return SumOf(ctx, path)
 }
 
-func (left *readAhead) spend(size int64) bool {
-	cost := readAhead(max(size, bytesPerSeek))
+// spend subtracts size, but at least bytesPerSeek, from the budget. If that is more than is left, it subtracts nothing and returns false.
+func (left *hashBudget) spend(size int64) bool {
+	cost := hashBudget(max(size, bytesPerSeek))
 	if cost > *left {
 		return false
 	}
@@ -80,7 +82,7 @@ func (left *readAhead) spend(size int64) bool {
 	return true
 }
 
-// TryWriting creates and removes a file in a folder, or in its nearest parent that exists.
+// TryWriting tests whether dir is writable, by creating and removing a temporary file in it, or in its nearest parent that exists.
 func TryWriting(dir string) error {
 	probe, err := os.CreateTemp(dir, ".lanjobs-*.part")
 	if err == nil {

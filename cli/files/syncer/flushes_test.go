@@ -37,7 +37,7 @@ func (c allAtOnce) Collect(ctx context.Context, id task.JobID, d *Delivery) erro
 		c.must(file.Close())
 	}
 	c.must(d.Arrived(items))
-	c.flushed("arriving", 2) // the names, and then the record, which may be on another drive
+	c.flushed("arriving", 2) // the names, and then the manifest, which may be on another drive
 	for _, item := range items {
 		if !c.mac.Survives(results[item][0].Path) {
 			c.t.Fatalf("a power cut could lose the result of %s", item)

@@ -46,7 +46,7 @@ func TestOnlyTheSameCommandsOwnOutputIsLeftOut(t *testing.T) {
 		f.Inputs.NoteOutput("prep", Output{"new.dat", "1"})
 		f.Inputs.NoteOutput("prep", Output{Name: "log"})
 		f.Inputs.NoteOutput(anyCommand, Output{"report", "2"})
-		f.store.record.put(entry{content: content{path: "of-0.8.0"}, state: statePrinted})
+		f.store.manifest.put(entry{snapshot: snapshot{path: "of-0.8.0"}, state: statePrinted})
 		w.must(f.Inputs.NotePrinted("prep", "3"))
 	})
 	for _, c := range []struct {
@@ -94,7 +94,7 @@ func TestNamedFileIsWrittenOnlyIfItAppearsInAJob(t *testing.T) {
 	large := strings.Repeat("x", smallFile)
 	w.write("output", large+"3")
 	want("output", true) // after Ctrl-C
-	w.inRun(func(f *Folder) { f.Written.noteAfterJobs(t.Context(), f.readAhead) })
+	w.inRun(func(f *Folder) { f.Written.noteAfterJobs(t.Context(), f.hashBudget) })
 	w.write("later", "4")
 	want("input", false)
 	want("output", true)

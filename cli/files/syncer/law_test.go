@@ -186,7 +186,7 @@ func (s *story) calmRun() Summary {
 // moveAwayFiles removes the user's own files from among the results, as a message advises.
 func (s *story) moveAwayFiles(kind string) {
 	for name, text := range contentsIn(WithoutLinks(s.cfg.Dir)) {
-		if strings.HasPrefix(text, kind) && !isKept(name) {
+		if strings.HasPrefix(text, kind) && !isInReplaced(name) {
 			s.tell("moves %s away", name)
 			s.remove(name)
 		}

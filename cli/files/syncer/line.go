@@ -8,21 +8,21 @@ import (
 	"lanjobs/task"
 )
 
-// Item is a source: a file, or a row.
+// Item is one unit of work: a source file, or a row of a list or table.
 type Item struct {
-	Name string // in the job; the id of a row
+	Name string // the file's name in the job, or the id of a row
 	Path string
 	Row  *Row // nil for a file
-	// Extra is the Digest of further files that only this file's task gets, or "". Like Line.Work, it is something that results depend on.
+	// Extra is the Digest of further files that only this item's task gets, or "". Like Line.Work, a change of Extra outdates the results.
 	Extra string
-	// WasExtra, if set, reports whether an Extra in the form of an earlier release means the same files. It may be slow.
+	// WasExtra, if set, reports whether extra, in the format of an earlier release, describes the same files as Extra. It may be slow.
 	WasExtra func(extra string) bool
-	Lack     string // says which of the item's inputs is missing
+	Lack     string // a message that names a missing input of the item, or ""
 }
 
-// Line is the work that a folder should reflect.
+// Line describes one `run --sync` command line: its items, the digest of its work, and callbacks for what this package cannot know.
 type Line struct {
-	Work string // the Digest of all that results depend on, besides their sources
+	Work string // the cache key: a Digest of all that results depend on, besides their sources
 	// Unnamed is like Work, but without the names of the folders of sources and results. It may be empty.
 	Unnamed    string
 	Dirs       []string // the folders in which the search for items starts
@@ -30,17 +30,17 @@ type Line struct {
 	Unreadable []Item // the files and folders among the sources that could not be searched
 	// Results returns the paths of an item's results as far as they are known before the work, and whether all of them exist.
 	Results func(item string) (paths []string, complete bool)
-	// Divide, if set, chooses which of the items that run share a job.
+	// Divide, if set, partitions the names of the items that run into jobs.
 	Divide func(items []string) [][]string
 	// Checker, if set, says whether results are whole. Without one, only an empty result is in doubt.
 	Checker Checker
 	// KindOf, if set, returns the same text for the paths of results that are alike, such as the logs of all items. It must be safe for concurrent use.
 	KindOf func(result string) string
-	// Redirected has the kinds of results into which the command redirects output. They are no markers.
+	// Redirected lists the kinds (see KindOf) of results into which the command redirects output. An empty one is never a marker file.
 	Redirected []string
 
-	// MadeOutside, if set, describes the file at the path of an item's result if a job has made it, or returns nil. It need not recognise
-	// the content except.
+	// MadeOutside, if set, describes the file at path, a result path of item, if a job has made that file, and returns nil otherwise. It may return
+	// nil for a file with the checksum except.
 	MadeOutside func(ctx context.Context, item Item, path string, except task.Sum) *Outside
 	// Ledger, if set, tells which tasks were retried.
 	Ledger Ledger
@@ -48,44 +48,44 @@ type Line struct {
 	ReceiptAt func(path string) Receipt
 	// IsShared, if set, reports whether all tasks get the file at a path.
 	IsShared func(path string) bool
-	// WritesMore means that even a task that fails may change the folder: the line has reports, or names a folder.
+	// WritesMore means that even a failed task may change the folder, because the command line has reports or names a folder.
 	WritesMore bool
 
 	// The next fields are for rows.
 	Watched []File // the files that all tasks read from the folder
-	// MayBeOutputs has the checksums of those that are no scripts, by their names.
+	// MayBeOutputs has the checksums of the Watched files that are not scripts, by name.
 	MayBeOutputs map[string]task.Sum
 	// Overwritable has the checksums of the results that are sent to all tasks too, by their paths.
 	Overwritable  map[string]task.Sum
-	IsAlwaysDue   bool  // its inputs are not known, so it is never up to date
-	RunsElsewhere bool  // its tasks read other copies of its inputs, so their answers are not recorded as up to date
-	Newest        int64 // the latest date of the files that all rows get; an older result is not adopted
-	// Printer, if set, gets the answers of all rows, old and new. A row is then up to date only if the record has all that it has printed.
+	IsAlwaysDue   bool  // the inputs are unknown, so no item is ever up to date
+	RunsElsewhere bool  // tasks read other copies of the inputs, so their output is not recorded as up to date
+	Newest        int64 // the latest mtime of the files that all rows get; an older result is not adopted
+	// Printer, if set, gets the output of all rows, cached and new. A row is then up to date only if its whole output is cached.
 	Printer Printer
 
-	watch watch // of Watched, when the plan was made
+	watch watch // the stamps of Watched when the plan was made
 }
 
-// isReadWhereItIs reports whether a task gets the user's own file, and no copy.
-func (i Item) isReadWhereItIs() bool { return i.Row == nil && filepath.IsAbs(i.Name) }
+// isReadDirectly reports whether the item's task reads the user's own file by its absolute path, instead of a copy.
+func (i Item) isReadDirectly() bool { return i.Row == nil && filepath.IsAbs(i.Name) }
 
-// workIn returns what the entry of an item has as its work, for a Line.Work.
-func (i Item) workIn(work string) string {
+// workKey returns the value of entry.work for this item: work, which is a Line.Work, followed by the item's Extra if it has one.
+func (i Item) workKey(work string) string {
 	if i.Extra == "" {
 		return work
 	}
-	return work + extraMark + i.Extra
+	return work + extraSeparator + i.Extra
 }
 
-// HasExtra reports whether the Extra of an entry is that of the item.
+// HasExtra reports whether extra, as stored in the manifest, matches the item's Extra in the current format or in an earlier one.
 func (i Item) HasExtra(extra string) bool {
 	return extra == i.Extra || i.WasExtra != nil && i.WasExtra(extra)
 }
 
-const extraMark = "+"
+const extraSeparator = "+"
 
-// withoutExtra returns the Line.Work in the work of an entry.
+// withoutExtra strips the Item.Extra from a value of entry.work, and returns the Line.Work.
 func withoutExtra(work string) string {
-	work, _, _ = strings.Cut(work, extraMark)
+	work, _, _ = strings.Cut(work, extraSeparator)
 	return work
 }

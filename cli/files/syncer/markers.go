@@ -14,38 +14,39 @@ import (
 // files done/*.ok. It is a marker if a job has delivered one of them empty, and none is known to have content. So a command whose result is
 // empty only now and then, such as grep, makes no markers.
 
-// resultKinds says what is known about each kind of result of a line. The keys come from Line.KindOf.
+// resultKinds says which kinds of results have been seen empty, and which with content. The keys come from Line.KindOf.
 type resultKinds struct {
-	empty  map[string]bool // the line's present work has delivered such a result empty
+	empty  map[string]bool // the command line's present work has delivered such a result empty
 	filled map[string]bool // such a result was delivered or adopted with content, or the command redirects its output into it
 }
 
+// isMarker reports whether results of a kind are meant to be empty: a job has delivered one empty, and none is known to have content.
 func (k resultKinds) isMarker(kind string) bool { return k.empty[kind] && !k.filled[kind] }
 
 // lazyKinds returns a function that gathers the resultKinds of the plan when it is first called. Most runs never need them.
 func (rv *reviewer) lazyKinds() func() resultKinds { return sync.OnceValue(rv.gatherKinds) }
 
-// gatherKinds learns from the command's redirections, from the results in the record, and from those that the plan adopts.
+// gatherKinds computes the resultKinds from the command's redirections, the results in the manifest, and the results that the plan adopts.
 func (rv *reviewer) gatherKinds() resultKinds {
 	kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
 	for _, kind := range rv.plan.line.Redirected {
 		kinds.filled[kind] = true
 	}
-	for _, e := range rv.store.record.entries {
-		work, _, _ := strings.Cut(e.work, extraMark)
+	for _, e := range rv.store.manifest.entries {
+		work, _, _ := strings.Cut(e.work, extraSeparator)
 		ranToItsEnd := e.state == stateDone && e.stopped == ""
 		if ranToItsEnd && work == rv.plan.line.Work {
 			rv.addKinds(kinds, e.Size, e.results)
 		}
 	}
 	for _, s := range rv.plan.With(Adopt) {
-		rv.addKinds(kinds, s.source.Size, s.foundContents())
+		rv.addKinds(kinds, s.source.Size, s.destinationSnapshots())
 	}
 	return kinds
 }
 
-// addKinds notes what the results of one source show. An empty result shows nothing if it was adopted, or if its source is empty too.
-func (rv *reviewer) addKinds(kinds resultKinds, sourceSize int64, results []content) {
+// addKinds adds the results of one source to kinds, as filled or empty. An empty result is ignored if it was adopted, or if its source is empty too.
+func (rv *reviewer) addKinds(kinds resultKinds, sourceSize int64, results []snapshot) {
 	for _, r := range results {
 		switch {
 		case r.Size > 0:
@@ -65,13 +66,14 @@ func (rv *reviewer) kindOf(result string) string {
 }
 
 // isUnexpectedlyEmpty reports whether a result is empty although its source is not, and no job has delivered it that way.
-func (c content) isUnexpectedlyEmpty(sizeNow, sourceSize int64) bool {
+func (c snapshot) isUnexpectedlyEmpty(sizeNow, sourceSize int64) bool {
 	wasDeliveredEmpty := !c.wasAdopted() && c.Size <= 0
 	return sizeNow == 0 && sourceSize > 0 && !wasDeliveredEmpty
 }
 
-// checkEmpty doubts the first result of a step that is unexpectedly empty and is no marker. It serves the lines that have no Checker.
-func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []content) {
+// checkEmpty marks a step as Damaged if one of its results is unexpectedly empty and is not a marker file. It is the check for command lines without
+// a Checker.
+func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []snapshot) {
 	for _, r := range results {
 		path := rv.paths.abs(r.path)
 		now, err := StampOf(path)
@@ -91,35 +93,36 @@ func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []cont
 }
 
 // redoesPossibleMarker reports whether a step runs only to replace an empty result that may turn out to be a marker.
-func (s *Step) redoesPossibleMarker() bool { return s.redone != nil && s.redone.mayBeMarker }
+func (s *Step) redoesPossibleMarker() bool { return s.original != nil && s.original.mayBeMarker }
 
-// tryMarker keeps Force from making a whole folder of markers again. It runs one item with a possible marker first. If the new result is
-// empty too, the others of its kind are markers, and their items need not run. It returns the steps that are still to run.
-func (r *pass) tryMarker(ctx context.Context, p *Plan) ([]*Step, error) {
+// probeMarker keeps Force from making a whole folder of marker files again. It first runs one item with a possible marker as a probe. If the new
+// result is empty too, the others of its kind are markers, and their items need not run. It returns the steps that are still to run.
+func (r *syncRun) probeMarker(ctx context.Context, p *Plan) ([]*Step, error) {
 	steps := p.With(Start)
 	trial := slices.IndexFunc(steps, (*Step).redoesPossibleMarker)
 	if trial < 0 {
 		return steps, nil
 	}
-	if err := r.startAll(ctx, steps[trial:trial+1]); err != nil {
+	if err := r.runSteps(ctx, steps[trial:trial+1]); err != nil {
 		return nil, err
 	}
 	others := slices.Delete(steps, trial, trial+1)
-	toRun, spared := r.reviewer.spareMarkers(ctx, others)
-	r.noteSteps(ctx, p, spared)
+	toRun, spared := r.reviewer.recheckMarkers(ctx, others)
+	r.recordSteps(ctx, p, spared)
 	return toRun, r.store.save()
 }
 
-// spareMarkers checks the possible markers again. A step whose doubt is gone turns back into the step that Force had replaced.
-func (rv *reviewer) spareMarkers(ctx context.Context, steps []*Step) (toRun, spared []*Step) {
+// recheckMarkers reviews the possible marker files again, and splits steps into those that must still run and those whose doubt is gone. Each spared
+// step is reset to the step that Force had replaced.
+func (rv *reviewer) recheckMarkers(ctx context.Context, steps []*Step) (toRun, spared []*Step) {
 	kinds := rv.lazyKinds()
 	for _, s := range steps {
 		if s.redoesPossibleMarker() {
-			rv.check(ctx, kinds, s.redone)
+			rv.check(ctx, kinds, s.original)
 		}
-		isDoubtGone := s.redone != nil && !s.redone.isInDoubt()
+		isDoubtGone := s.original != nil && !s.original.isInDoubt()
 		if isDoubtGone {
-			*s = *s.redone
+			*s = *s.original
 			spared = append(spared, s)
 		} else {
 			toRun = append(toRun, s)

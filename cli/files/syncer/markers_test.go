@@ -65,7 +65,7 @@ func TestEmptyResultsStayInDoubtIfOthersOfTheirKindHaveContent(t *testing.T) {
 
 func TestEmptyResultOfAnEmptySourceShowsNoMarker(t *testing.T) {
 	kinds := resultKinds{empty: map[string]bool{}}
-	(&reviewer{plan: &Plan{}}).addKinds(kinds, 0, []content{{path: "a.ok", sum: "delivered"}})
+	(&reviewer{plan: &Plan{}}).addKinds(kinds, 0, []snapshot{{path: "a.ok", sum: "delivered"}})
 	if kinds.isMarker("") {
 		t.Error("any command may make nothing of nothing")
 	}

@@ -19,7 +19,7 @@ import (
 // A disk that is not mounted leaves an empty folder, or none. This file keeps a run from taking that for a library without sources, or for
 // one whose results must all be made again.
 
-// mounts remembers which disk a folder was on. A record cannot do that, because it goes away with the disk.
+// mounts remembers the mount point of each folder, in files on this machine. The manifest cannot do that, because it goes away with the disk.
 type mounts struct {
 	dir     string // has one file for each folder
 	mountOf func(dir string) share.Mount
@@ -28,37 +28,42 @@ type mounts struct {
 // mountPrefix begins the names of the files in mounts.dir.
 const mountPrefix = "mount-"
 
-// mounted is what mounts remembers.
-type mounted struct{ folder, point string }
+// mountNote is the content of one file in mounts.dir: a folder and its mount point.
+type mountNote struct{ folder, point string }
 
-func readMounted(file string) (m mounted, found bool) {
+// readMountNote reads a file of mounts.dir. found is false if the file is missing or malformed.
+func readMountNote(file string) (m mountNote, found bool) {
 	text, _ := os.ReadFile(file) // without the file, nothing is remembered
 	m.folder, m.point, found = strings.Cut(string(text), "\x00")
 	return m, found
 }
 
+// fileOf returns the path of the file that stores a folder's mountNote.
 func (m mounts) fileOf(folder string) string { return filepath.Join(m.dir, mountPrefix+Digest(folder)) }
 
-func (m mounts) isPoint(dir string) bool { return m.mountOf(dir).Point == WithoutLinks(dir) }
+// isMountPoint reports whether a file system is mounted at dir now.
+func (m mounts) isMountPoint(dir string) bool { return m.mountOf(dir).Point == WithoutLinks(dir) }
 
-// missing returns where the disk of a folder used to be mounted, if it is not now and the folder is empty or gone. Otherwise it returns "".
-func (m mounts) missing(folder string) string {
-	was, found := readMounted(m.fileOf(folder))
+// missingMount returns the remembered mount point of a folder if nothing is mounted there now and the folder is empty or gone. Otherwise it returns
+// "".
+func (m mounts) missingMount(folder string) string {
+	was, found := readMountNote(m.fileOf(folder))
 	if !found || !isEmpty(folder) {
 		return ""
 	}
 	below, err := filepath.Rel(was.point, WithoutLinks(folder))
 	stillLeadsThere := err == nil && filepath.IsLocal(below)
-	if !stillLeadsThere || m.isPoint(was.point) {
+	if !stillLeadsThere || m.isMountPoint(was.point) {
 		return ""
 	}
 	return was.point
 }
 
-// remember notes the disk of a folder. When that is news, it forgets the folders that were deleted from their disks.
+// remember stores the mount point of a folder, or deletes the note if the folder is on the root file system. When it writes a note, it also prunes
+// the notes of folders that were deleted from the same disk.
 func (m mounts) remember(folder string) error {
-	now := mounted{folder, m.mountOf(folder).Point}
-	was, known := readMounted(m.fileOf(folder))
+	now := mountNote{folder, m.mountOf(folder).Point}
+	was, known := readMountNote(m.fileOf(folder))
 	cannotGoAway := now.point == "" || now.point == "/"
 	if was == now || !known && cannotGoAway {
 		return nil
@@ -73,7 +78,7 @@ func (m mounts) remember(folder string) error {
 	return files.WriteWhole(m.fileOf(folder), []byte(now.folder+"\x00"+now.point), 0o600)
 }
 
-// forgetDeleted looks at only one disk, which is known to answer.
+// forgetDeleted deletes the notes of folders that no longer exist on the disk mounted at point. It leaves other disks alone, because they may hang.
 func (m mounts) forgetDeleted(point string) {
 	list, _ := os.ReadDir(m.dir)
 	for _, e := range list {
@@ -81,7 +86,7 @@ func (m mounts) forgetDeleted(point string) {
 			continue
 		}
 		file := filepath.Join(m.dir, e.Name())
-		other, _ := readMounted(file)
+		other, _ := readMountNote(file)
 		if other.point == point && !exists(other.folder) {
 			_ = fileop.Remove(file)
 		}
@@ -102,11 +107,11 @@ func isEmpty(dir string) bool {
 // mountCheck stops a run whose sources or results are on a disk that is not mounted.
 type mountCheck struct {
 	cfg    *Config
-	paths  *locator
+	paths  *pathResolver
 	mounts mounts
 }
 
-func newMountCheck(cfg *Config, paths *locator) *mountCheck {
+func newMountCheck(cfg *Config, paths *pathResolver) *mountCheck {
 	c := &mountCheck{cfg: cfg, paths: paths, mounts: mounts{dir: cfg.Memory, mountOf: share.MountOf}}
 	if cfg.mountOf != nil {
 		c.mounts.mountOf = cfg.mountOf
@@ -116,15 +121,16 @@ func newMountCheck(cfg *Config, paths *locator) *mountCheck {
 
 // checkResultDisk returns an error if the results were on a disk that is not mounted now.
 func (c *mountCheck) checkResultDisk() error {
-	point := c.mounts.missing(c.cfg.Dir)
+	point := c.mounts.missingMount(c.cfg.Dir)
 	if point == "" {
 		return nil
 	}
 	return task.NewProblem(task.ErrNotFound,
 		"the results in "+task.ShowFile(c.cfg.Dir)+" were on a disk at "+task.ShowFile(point)+", which is not mounted. Nothing was started.",
-		"Mount the disk. To make all results again without it, create "+task.ShowFile(filepath.Join(c.cfg.Dir, RecordDir)))
+		"Mount the disk. To make all results again without it, create "+task.ShowFile(filepath.Join(c.cfg.Dir, ManifestDir)))
 }
 
+// rememberDisk stores the mount point of dir, except in a dry run. A failure is only printed as a note.
 func (c *mountCheck) rememberDisk(dir string) {
 	if c.cfg.DryRun {
 		return
@@ -134,17 +140,18 @@ func (c *mountCheck) rememberDisk(dir string) {
 	}
 }
 
-// checkSourceDisk returns an error if a folder of sources is empty, and is not the folder that had files before.
-func (c *mountCheck) checkSourceDisk(dir string, record *record) error {
+// checkSourceDisk returns an error if the source folder dir cannot be opened, or looks like an unmounted disk: empty, and not the folder that had the
+// files. Otherwise it records the folder's inode and mount point for later runs, unless the folder is both empty and new.
+func (c *mountCheck) checkSourceDisk(dir string, m *manifest) error {
 	file, err := os.Open(dir)
 	if err != nil {
 		return err
 	}
 	_ = file.Close()
-	now := entry{content: content{path: c.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
-	old := record.entries[now.key()]
+	now := entry{snapshot: snapshot{path: c.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
+	old := m.entries[now.key()]
 	empty := isEmpty(dir)
-	if empty && (c.mounts.missing(dir) != "" || c.mounts.wasSwapped(dir, old, &now)) {
+	if empty && (c.mounts.missingMount(dir) != "" || c.mounts.wasSwapped(dir, old, &now)) {
 		return task.NewProblem(task.ErrNotFound, task.ShowFile(dir)+" is empty, and is not the folder that had the sources. Is its disk mounted?",
 			"If you have recreated the folder, put any file into it.")
 	}
@@ -152,7 +159,7 @@ func (c *mountCheck) checkSourceDisk(dir string, record *record) error {
 		return nil // it may be a mount point whose disk has not been there yet
 	}
 	if old == nil || old.note != now.note || old.work != now.work {
-		record.put(now)
+		m.put(now)
 	}
 	c.rememberDisk(dir)
 	return nil
@@ -160,17 +167,17 @@ func (c *mountCheck) checkSourceDisk(dir string, record *record) error {
 
 func inodeText(dir string) string { return strconv.FormatUint(inodeOf(dir), 10) }
 
-// renumbering lists the file systems that give a folder another inode each time they are mounted.
-var renumbering = []string{"vfat", "msdos", "exfat", "fuseblk"}
+// unstableInodeSystems lists the file systems that give a folder another inode each time they are mounted.
+var unstableInodeSystems = []string{"vfat", "msdos", "exfat", "fuseblk"}
 
-// wasSwapped reports whether another folder has taken the place of one in the record, while all around it has stayed. A library that was
-// copied, or whose disk was mounted again, has other inodes too.
+// wasSwapped reports whether dir has another inode than in the entry old while its parent has the same, as the bare mount point has after an unmount.
+// It returns false where a new inode proves nothing: in a copied library, on a mounted disk's root, and on file systems without stable inodes.
 func (m mounts) wasSwapped(dir string, old, now *entry) bool {
 	if old == nil || old.note == now.note {
 		return false
 	}
-	sameParent := cmp.Or(old.work, now.work) == now.work // records of 0.6.0 lack it
+	sameParent := cmp.Or(old.work, now.work) == now.work // manifests of 0.6.0 lack it
 	system := m.mountOf(dir).System
-	keepsInodes := !slices.Contains(renumbering, system) && !share.IsNetwork(system)
-	return sameParent && keepsInodes && !m.isPoint(dir)
+	keepsInodes := !slices.Contains(unstableInodeSystems, system) && !share.IsNetwork(system)
+	return sameParent && keepsInodes && !m.isMountPoint(dir)
 }

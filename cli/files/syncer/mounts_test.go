@@ -32,7 +32,7 @@ func TestResultsAreNotMadeAgainBeneathTheirDisk(t *testing.T) {
 			t.Fatalf("without %s: %v", gone, err)
 		}
 	}
-	w.must(os.MkdirAll(w.path(RecordDir), 0o777)) // as the message says
+	w.must(os.MkdirAll(w.path(ManifestDir), 0o777)) // as the message says
 	w.wantRun(oneMade)
 	w.must(os.RemoveAll(usb))
 	w.wantRun(oneMade)

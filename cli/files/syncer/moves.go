@@ -9,25 +9,26 @@ import (
 	"time"
 )
 
-// This file finds the entries of sources that have another path than in the record, because they or their results were moved, copied,
-// linked or mounted elsewhere. It changes only the record. A source is known by its content.
+// This file finds the entries of sources that have another path than in the manifest, because they or their results were moved, copied,
+// linked or mounted elsewhere. It changes only the manifest. A source is known by its content.
 
-// mover gives entries the paths that their sources have now: by whole folders here, and file by file in takeover.go.
+// mover detects moved and renamed sources, and gives their entries the new paths: whole folders here, single files in filemoves.go.
 type mover struct {
-	line    *Line
-	store   *store
-	record  *record // that of store
-	paths   *locator
-	scanner *scanner
-	owners  *owners
-	sorter  *sorter
+	line     *Line
+	store    *store
+	manifest *manifest // that of store
+	paths    *pathResolver
+	scanner  *scanner
+	owners   *owners
+	filter   *staleFilter
 
-	pending []Item          // the items that are not up to date by the record
-	isItem  map[string]bool // by their paths in the record
+	pending []Item          // the items that are not up to date by the manifest
+	isItem  map[string]bool // by their manifest paths
 	changed bool            // an entry has got another path
 }
 
-// followMoves gives the pending items the entries that they had under other paths. It returns those that are still not up to date.
+// followMoves finds the entries that pending items had under other paths, and moves them in the manifest. It returns the items that are still not up
+// to date.
 func (m *mover) followMoves(ctx context.Context, pending []Item) []Item {
 	if len(pending) == 0 {
 		return nil
@@ -39,25 +40,25 @@ func (m *mover) followMoves(ctx context.Context, pending []Item) []Item {
 			m.followDir(ctx, from, m.paths.prefixOf(dir))
 		}
 	}
-	m.lookAgain(ctx)
+	m.refilter(ctx)
 	m.followFiles(ctx)
-	m.lookAgain(ctx)
+	m.refilter(ctx)
 	return m.pending
 }
 
-// lookAgain sorts out the items that have become up to date.
-func (m *mover) lookAgain(ctx context.Context) {
+// refilter removes the items that are up to date now from pending, if an entry has changed since the last call.
+func (m *mover) refilter(ctx context.Context) {
 	if m.changed {
-		m.owners.forget()
-		m.pending = m.sorter.withoutCurrent(ctx, m.pending)
+		m.owners.invalidate()
+		m.pending = m.filter.staleItems(ctx, m.pending)
 	}
 	m.changed = false
 }
 
-// formerDirs returns the prefixes of the folders that had sources, and that the line does not name now.
+// formerDirs returns the sorted path prefixes of the source folders that the manifest knows, but the command line no longer names.
 func (m *mover) formerDirs() []string {
 	prefixes := map[string]bool{}
-	for _, e := range m.record.entries {
+	for _, e := range m.manifest.entries {
 		if e.state == stateFolder {
 			prefixes[m.paths.prefixOf(m.paths.abs(e.path))] = true
 		}
@@ -68,45 +69,47 @@ func (m *mover) formerDirs() []string {
 	return slices.Sorted(maps.Keys(prefixes))
 }
 
-// likeness says whether a file is the source of an entry.
-type likeness int
+// similarity says how well a file matches the source that an entry has recorded.
+type similarity int
 
 const (
-	unlike   likeness = iota
-	sameSize          // the dates differ, and the entry has no checksum
+	unlike   similarity = iota
+	sameSize            // the dates differ, and the entry has no checksum
 	alike
 )
 
-// compare takes a large file of equal size and date for the source, as every run does. Otherwise it needs the checksum.
-func compare(ctx context.Context, e *entry, source *file) likeness {
+// compareSource returns how well source matches the source recorded in e. An equal size and mtime suffice for a large file, as in every run, and for
+// an entry without a checksum. Otherwise the checksum decides.
+func compareSource(ctx context.Context, e *entry, source *file) similarity {
 	switch {
 	case e.Size != source.Size:
 		return unlike
-	case e.sum == "" && source.hasDateOf(e.Stamp):
+	case e.sum == "" && source.hasMtimeOf(e.Stamp):
 		return alike
 	case e.sum == "":
 		return sameSize
-	case source.Size > smallFile && source.hasDateOf(e.Stamp), source.has(ctx, e.content):
+	case source.Size > smallFile && source.hasMtimeOf(e.Stamp), source.matches(ctx, e.snapshot):
 		return alike
 	}
 	return unlike
 }
 
-// hasDateOf reports whether a file has the date of another one, as well as its disk can store that.
-func (s Stamp) hasDateOf(other Stamp) bool {
-	return time.Duration(s.Modified-other.Modified).Abs() < s.dateStep()
+// hasMtimeOf reports whether s has the mtime of other, within the precision with which its disk may have stored it.
+func (s Stamp) hasMtimeOf(other Stamp) bool {
+	return time.Duration(s.Modified-other.Modified).Abs() < s.mtimeStep()
 }
 
-// evidence counts the files that a folder has under the same names as a former one.
-type evidence struct {
+// moveEvidence counts how the files of a folder compare with the entries of the same names in a former folder.
+type moveEvidence struct {
 	alike, unlike int
 	sizes         map[int64]bool // of the files of which only the size is known, and is equal
 }
 
-// sizesAgree reports whether equal sizes are no accident. They may be one if all files have the same size, as raw scans do.
-func (v evidence) sizesAgree() bool { return len(v.sizes) > 1 }
+// sizesAgree reports whether files of at least two different sizes have matched by size. One size may match by accident, as with raw scans.
+func (v moveEvidence) sizesAgree() bool { return len(v.sizes) > 1 }
 
-func (v evidence) showsAMove() bool {
+// showsAMove reports whether some files match, and at least as many as differ.
+func (v moveEvidence) showsAMove() bool {
 	agree := v.alike
 	if v.sizesAgree() {
 		agree += len(v.sizes)
@@ -114,15 +117,15 @@ func (v evidence) showsAMove() bool {
 	return agree > 0 && agree >= v.unlike
 }
 
-// followDir moves all entries from one folder of sources to another, if that has mostly the same files. So a file that was changed in the
-// copy of a library is a changed source, and not a rival of its original. from and to are prefixes of paths in the record.
+// followDir moves the entries of one source folder to another, if the new folder has mostly the same files. So a file that was changed in the copy of
+// a library is a changed source, and does not collide with its original. from and to are prefixes of manifest paths.
 func (m *mover) followDir(ctx context.Context, from, to string) {
-	seen := evidence{sizes: map[int64]bool{}}
+	seen := moveEvidence{sizes: map[int64]bool{}}
 	stamps, doubtful := map[string]Stamp{}, map[string]Stamp{} // of the files that are alike, and of those that have the same size
 	for _, item := range m.pending {
 		path := m.paths.rel(item.Path)
 		below, isBelow := cutDir(path, to)
-		e := m.record.entries[from+below]
+		e := m.manifest.entries[from+below]
 		if !isBelow || e == nil || !m.mayMove(e, path) || !m.hasResultsFor(e, item) {
 			continue
 		}
@@ -130,7 +133,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		if err != nil {
 			continue
 		}
-		switch like := compare(ctx, e, source); {
+		switch like := compareSource(ctx, e, source); {
 		case like == sameSize:
 			doubtful[path] = source.Stamp
 			seen.sizes[source.Size] = true
@@ -149,7 +152,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 	if seen.sizesAgree() {
 		maps.Copy(stamps, doubtful)
 	}
-	for _, e := range slices.Collect(maps.Values(m.record.entries)) {
+	for _, e := range slices.Collect(maps.Values(m.manifest.entries)) {
 		below, isBelow := cutDir(e.path, from)
 		path := to + below
 		if !isBelow || !m.mayMove(e, path) {
@@ -158,44 +161,45 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		moved := *e
 		moved.path = path
 		moved.Stamp = cmp.Or(stamps[path], e.Stamp)
-		m.record.remove(e.path)
-		m.record.put(moved)
+		m.manifest.remove(e.path)
+		m.manifest.put(moved)
 		m.changed = true
 	}
 }
 
-// isCopyOf reports whether a file is equal to what a former source has now. That may have changed before it was copied.
+// isCopyOf reports whether source equals the file that is now at the manifest path former. That file may have changed before it was copied.
 func (m *mover) isCopyOf(ctx context.Context, source *file, former string) bool {
 	original, err := m.scanner.fileAt(former)
 	if err != nil || original.Size != source.Size {
 		return false
 	}
-	if source.Size > smallFile && source.hasDateOf(original.Stamp) {
+	if source.Size > smallFile && source.hasMtimeOf(original.Stamp) {
 		return true
 	}
-	return source.has(ctx, content{Stamp: original.Stamp, sum: original.checksum(ctx)})
+	return source.matches(ctx, snapshot{Stamp: original.Stamp, sum: original.checksum(ctx)})
 }
 
-// cutDir returns the rest of a path in the record after the prefix of a folder, and whether the path is in that folder.
+// cutDir strips a folder's prefix from a manifest path. It returns the rest, and whether the path is inside that folder.
 func cutDir(path, prefix string) (string, bool) {
 	below, found := strings.CutPrefix(path, prefix)
 	return below, found && !strings.HasPrefix(below, "../") && !strings.HasPrefix(below, "/")
 }
 
-// mayMove reports whether an entry is free to go to a path. Work in place is known by its checksums, wherever the file is.
+// mayMove reports whether e may get the path to: e describes a source that is no longer an item, and to has no entry beyond stateNew. Entries of
+// work in place never move, because checksums identify those files anywhere.
 func (m *mover) mayMove(e *entry, to string) bool {
-	_, inPlace := e.inPlace()
-	saysNothing := e.state == stateNew && len(e.former) == 0
+	_, inPlace := e.inPlaceResult()
+	saysNothing := e.state == stateNew && len(e.oldResults) == 0
 	if !e.isSource() || saysNothing || inPlace || m.isItem[e.path] {
 		return false
 	}
-	return m.record.get(to).state == stateNew
+	return m.manifest.get(to).state == stateNew
 }
 
-// hasResultsFor reports whether an entry has its results where an item would put them, as far as both are known.
+// hasResultsFor reports whether e has a result at one of the item's expected result paths. It also returns true if either list is empty.
 func (m *mover) hasResultsFor(e *entry, item Item) bool {
 	expected, _ := m.paths.expectedResults(m.line, item)
-	made := e.made()
-	isMade := func(path string) bool { return len(m.paths.at(path, made)) > 0 }
+	made := e.allResults()
+	isMade := func(path string) bool { return len(m.paths.findIn(path, made)) > 0 }
 	return len(expected) == 0 || len(made) == 0 || slices.ContainsFunc(expected, isMade)
 }

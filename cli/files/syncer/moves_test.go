@@ -89,7 +89,7 @@ func TestLineWithAnotherNameRepeatsNothing(t *testing.T) {
 	w.write("b.src", "bad")
 	w.wantRun(Summary{Done: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})
 	w.cfg.Key, w.cfg.FormerKey = "named", "unnamed"
-	w.must(os.Rename(w.path(RecordDir+"/"+Digest("")+recordSuffix), w.path(RecordDir+"/"+Digest("unnamed")+recordSuffix)))
+	w.must(os.Rename(w.path(ManifestDir+"/"+Digest("")+manifestSuffix), w.path(ManifestDir+"/"+Digest("unnamed")+manifestSuffix)))
 	w.wantRun(Summary{Done: 1, Failed: 1})
 	w.must(os.Remove(w.path("b.src")))
 	w.write("a.src", "2")
@@ -113,12 +113,12 @@ func TestRenamedFolderInTheCommandIsTheSameWork(t *testing.T) {
 	w.wantRun(oneMade)
 }
 
-func TestRecordForgetsTheOldPathsOfAMovedLibrary(t *testing.T) {
+func TestManifestForgetsTheOldPathsOfAMovedLibrary(t *testing.T) {
 	w, top := library(t, "a")
 	w.wantRun(oneMade)
 	w.copySources(filepath.Join(top, "new"))
 	w.wantRun(Summary{Done: 1})
-	r, err := readRecord(w.path(w.recordName()))
+	r, err := readManifest(w.path(w.recordName()))
 	if err != nil || r.entries["../in/a.src"] != nil || r.entries["../new/a.src"] == nil {
 		t.Errorf("%v\n%s", err, w.read(w.recordName()))
 	}

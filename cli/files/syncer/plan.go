@@ -6,30 +6,30 @@ import (
 	"lanjobs/task"
 )
 
-// Step is what happens to one item.
+// Step is the planned action for one item, with its reason.
 type Step struct {
 	Item
 	Action Action
 	Why    string
 
-	source  content
-	results []found
+	source  snapshot
+	results []destination
 	verdict verdict
 	doubted string          // the path of the result that the verdict is about
-	stopped task.StopReason // that of its entry, when it got its verdict
-	// mayBeMarker means that this result was adopted empty, and that no result of its kind is known to have content.
+	stopped task.StopReason // entry.stopped at the time of the verdict
+	// mayBeMarker means that the doubted result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
 	wasRewritten bool  // its last job has ended with rewrittenWork
-	wasDisturbed bool  // it waits because its source has changed during its job
+	changedInJob bool  // it waits because its source has changed during its job
 	isSecondPass bool  // it changes a file in place that has been changed so before
-	redone       *Step // the doubtful step that Force has replaced by this one
+	original     *Step // the doubtful step that Force has replaced by this one
 }
 
 // Plan is what a run would do.
 type Plan struct {
-	Current   int       // the items that are up to date without a closer look
-	Steps     []*Step   // the others
-	Grown     []string  // after Run: the items whose new results are larger than they are
+	Current   int       // how many items are up to date and have no step
+	Steps     []*Step   // one for each other item
+	Grown     []string  // after Run: the items whose new results are larger than their sources
 	Changed   []string  // after Run: the files of Line.Watched that have changed meanwhile
 	Failures  []Failure // after Run: the items that it has reported as failed
 	Kept      []string  // after Run: the files that it has moved to .lanjobs-replaced
@@ -50,7 +50,7 @@ func (p *Plan) UpToDate() int {
 // Adopted returns how many results Run has adopted without a doubt.
 func (p *Plan) Adopted() int { return p.adopted }
 
-// With returns the steps that have one of the actions.
+// With returns the steps that have one of the actions, in a new slice.
 func (p *Plan) With(actions ...Action) []*Step {
 	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *Step) bool { return !slices.Contains(actions, s.Action) })
 }

@@ -10,51 +10,51 @@ import (
 	"lanjobs/task/runner/files"
 )
 
-// This file has the order in which a plan is made. The items that are as the record says are only counted. Each other item gets a step
-// (facts.go). Later checks look at all steps, and may change their actions: items may collide (collisions.go), a result may be in doubt
-// (doubt.go), its folder may be read-only, or a source may still be being written (ready.go).
+// This file has the order in which a plan is made. The items that are as the manifest says are only counted. Each other item gets a step
+// (planitem.go). Later checks look at all steps, and may change their actions: items may collide (collisions.go), a result may be in doubt
+// (doubt.go), its folder may be read-only, or a source may still be being written (readiness.go).
 
 // planner makes one plan.
 type planner struct {
 	plan *Plan
 	line *Line // that of plan
 
-	cfg     *Config
-	store   *store
-	record  *record // that of store
-	paths   *locator
-	scanner *scanner
-	owners  *owners
-	written *WrittenFiles
-	writing func() map[string]bool // openForWriting
+	cfg      *Config
+	store    *store
+	manifest *manifest // that of store
+	paths    *pathResolver
+	scanner  *scanner
+	owners   *owners
+	written  *WrittenFiles
+	writing  func() map[string]bool // openForWriting
 
-	sorter   *sorter
+	filter   *staleFilter
 	mover    *mover
 	reviewer *reviewer
 }
 
 func newPlanner(f *Folder, line Line) *planner {
 	pl := &planner{
-		plan:    &Plan{line: line},
-		cfg:     &f.Config,
-		store:   f.store,
-		record:  f.store.record,
-		paths:   f.paths,
-		scanner: f.scanner,
-		owners:  f.owners,
-		written: f.Written,
-		writing: f.writing,
+		plan:     &Plan{line: line},
+		cfg:      &f.Config,
+		store:    f.store,
+		manifest: f.store.manifest,
+		paths:    f.paths,
+		scanner:  f.scanner,
+		owners:   f.owners,
+		written:  f.Written,
+		writing:  f.writing,
 	}
 	pl.line = &pl.plan.line
-	pl.sorter = &sorter{line: pl.line, store: f.store, paths: f.paths, scanner: f.scanner, owners: f.owners}
-	pl.mover = &mover{line: pl.line, store: f.store, record: pl.record, paths: f.paths, scanner: f.scanner, owners: f.owners, sorter: pl.sorter}
+	pl.filter = &staleFilter{line: pl.line, store: f.store, paths: f.paths, scanner: f.scanner, owners: f.owners}
+	pl.mover = &mover{line: pl.line, store: f.store, manifest: pl.manifest, paths: f.paths, scanner: f.scanner, owners: f.owners, filter: pl.filter}
 	pl.reviewer = newReviewer(f, pl.plan)
 	return pl
 }
 
-// decideAll fills the plan.
-func (pl *planner) decideAll(ctx context.Context) error {
-	stopCaching := pl.scanner.lookOnce()
+// build fills the plan: it filters out the up-to-date items, plans each other item, and then runs the checks that may change the actions.
+func (pl *planner) build(ctx context.Context) error {
+	stopCaching := pl.scanner.beginScan()
 	defer stopCaching()
 	pl.owners.reset(pl.line)
 	pl.line.watch = newWatch(pl.line.Watched)
@@ -72,35 +72,35 @@ func (pl *planner) decideAll(ctx context.Context) error {
 	if err := pl.review(ctx); err != nil {
 		return err
 	}
-	pl.scanner.forgetSources() // a source may have been read while it was still being written
+	pl.scanner.clearSourceCache() // a source may have been read while it was still being written
 	pl.refuseUndeliverable()
 	pl.refuseUnreadable()
-	if err := pl.checkDamagedRecord(); err != nil {
+	if err := pl.checkDamagedManifest(); err != nil {
 		return err
 	}
-	pl.settle(ctx)
+	pl.deferUnsettled(ctx)
 	return nil
 }
 
-// findPending returns the items that need a step. It first updates the record for results that other commands have delivered, for edits that
+// findPending returns the items that need a step. It first updates the manifest for results that other commands have delivered, for edits that
 // were undone and for files that have moved, because those items may be up to date after all.
 func (pl *planner) findPending(ctx context.Context) []Item {
-	pending := pl.sorter.withoutCurrent(ctx, pl.line.Items)
-	needsCloserLook := len(pending) > 0 || len(pl.sorter.suspects) > 0
+	pending := pl.filter.staleItems(ctx, pl.line.Items)
+	needsCloserLook := len(pending) > 0 || len(pl.filter.suspects) > 0
 	if pl.cfg.HasRows && needsCloserLook {
 		pl.scanner.indexRows(pl.line)
 	}
 	pl.acceptDeliveries(ctx, pending)
-	pending, pl.plan.abandoned = pl.restoreEarlier(ctx, pending)
+	pending, pl.plan.abandoned = pl.restoreUndoEntries(ctx, pending)
 	return pl.mover.followMoves(ctx, pending)
 }
 
-// review checks the results that the plan would keep or adopt, and those that the sorter suspects. A suspect counts as up to date so far,
-// and gets a step only if the check leaves a doubt.
+// review checks for damage the results that the plan would keep or adopt, those of the filter's suspects, and those whose sources are gone. A suspect
+// counts as up to date so far, and gets a step only if a doubt remains.
 func (pl *planner) review(ctx context.Context) error {
-	suspects := task.Map(pl.sorter.suspects, func(item Item) *Step {
-		recorded := pl.record.get(pl.paths.rel(item.Path))
-		return &Step{Item: item, Action: Question, source: recorded.content}
+	suspects := task.Map(pl.filter.suspects, func(item Item) *Step {
+		recorded := pl.manifest.get(pl.paths.rel(item.Path))
+		return &Step{Item: item, Action: Question, source: recorded.snapshot}
 	})
 	toCheck := slices.Concat(suspects, pl.plan.With(Keep, Adopt))
 	if err := pl.reviewer.checkAll(ctx, toCheck); err != nil {
@@ -119,13 +119,14 @@ func (pl *planner) redoDoubtful(ctx context.Context) {
 		if s.verdict.IsAboutResult() && pl.cfg.redoesDoubtful() {
 			pl.owners.load()
 			replacement := pl.planItem(ctx, s.Item, true)
-			replacement.redone = s
+			replacement.original = s
 			pl.plan.Steps[i] = replacement
 		}
 	}
 }
 
-// refuseUndeliverable avoids making results that cannot be written to their folder.
+// refuseUndeliverable refuses each step that would start although one of its result folders is read-only. A dry run skips this check, which writes a
+// file.
 func (pl *planner) refuseUndeliverable() {
 	if pl.cfg.DryRun {
 		return
@@ -147,24 +148,24 @@ func (pl *planner) refuseUndeliverable() {
 	}
 }
 
-// refuseUnreadable adds a step for each item that the caller could not read.
+// refuseUnreadable adds a Refuse step for each item of Line.Unreadable.
 func (pl *planner) refuseUnreadable() {
 	for _, item := range pl.line.Unreadable {
 		pl.plan.Steps = append(pl.plan.Steps, &Step{
 			Item:   item,
 			Action: Refuse,
 			Why:    "it cannot be read. Give this user access, or leave it out",
-			source: content{path: pl.paths.rel(item.Path)},
+			source: snapshot{path: pl.paths.rel(item.Path)},
 		})
 	}
 }
 
-// checkDamagedRecord returns an error if the record is damaged and the plan would change a file in place. A lost entry may have said that
+// checkDamagedManifest returns an error if the manifest is damaged and the plan would change a file in place. A lost entry may have said that
 // this file is done.
-func (pl *planner) checkDamagedRecord() error {
-	if pl.record.damaged > 0 && slices.ContainsFunc(pl.plan.With(Start), (*Step).inPlace) {
+func (pl *planner) checkDamagedManifest() error {
+	if pl.manifest.damaged > 0 && slices.ContainsFunc(pl.plan.With(Start), (*Step).inPlace) {
 		return task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
-			"Restore it from a backup, or run all files again: delete "+task.ShowFile(pl.record.path))
+			"Restore it from a backup, or run all files again: delete "+task.ShowFile(pl.manifest.path))
 	}
 	return nil
 }

@@ -7,55 +7,56 @@ import (
 	"lanjobs/task"
 )
 
-// Printer prints the answers of rows.
+// Printer prints the output of rows.
 type Printer interface {
-	// Print gets each row once, in the order of Line.Items. The answer is valid only during the call.
+	// Print gets each row once, in the order of Line.Items. Outcome.Output is valid only during the call.
 	Print(Outcome) error
 	// Flush is called when the next row is not ready.
 	Flush() error
 	// AtEnd reports whether Print is to wait until all rows have ended. Only then does it get their results, and the failures of deliveries.
 	AtEnd() bool
-	// IsFailure reports whether Answer.Facts describe a task that has failed.
+	// IsFailure reports whether RowOutput.Facts describe a task that has failed.
 	IsFailure(facts []byte) bool
 }
 
-// Outcome is how a row stands.
+// Outcome is the status and the output of one row, for a Printer.
 type Outcome struct {
-	Place   int
-	Answer  *Answer // nil if it has none that is up to date
+	Place   int        // the index of the row in Line.Items
+	Output  *RowOutput // nil if the row has no up-to-date output
 	Failed  bool
 	Why     string   // why it has failed or is waiting, as far as the run knows
 	Results []string // their paths
 }
 
-// printer hands the answers of a line to its Printer in the order of its rows, each as soon as all before it are there.
+// printer is a reorder buffer: it passes the output of the rows to Line.Printer in list order, each as soon as all earlier rows are printed.
 type printer struct {
 	line  *Line
 	store *store
-	paths *locator
+	paths *pathResolver
 
 	printing sync.Mutex // held during Printer.Print, which may wait for a slow reader
-	next     int        // the place of the first row that is not printed
-	missing  int        // how many rows were printed without an answer
+	next     int        // the index of the first row that is not printed
+	missing  int        // how many rows were printed without output
 
 	mu sync.Mutex
-	// fresh has the rows whose recorded answers are outdated. The value is nil until this run has got a new one.
-	fresh   map[string]*answerRef
-	current []*answerRef // the recorded answers, by place; nil before begin
+	// fresh overrides current for the rows whose cached output is outdated, by item name. The value is nil until this run has got new output.
+	fresh   map[string]*outputRef
+	current []*outputRef // the cached output, by row index; nil before begin
 }
 
-// begin notes which answers are up to date. Until then nothing is printed, because a row that has failed in an earlier job may run again.
+// begin notes which rows have up-to-date cached output according to p. Nothing is printed before begin, because a row that has failed in an earlier
+// job may run again.
 func (w *printer) begin(p *Plan) {
 	if w.line.Printer == nil {
 		return
 	}
-	w.current = make([]*answerRef, len(w.line.Items))
+	w.current = make([]*outputRef, len(w.line.Items))
 	for i, item := range w.line.Items {
-		w.current[i] = w.store.record.get(w.paths.rel(item.Path)).answer
+		w.current[i] = w.store.manifest.get(w.paths.rel(item.Path)).output
 	}
-	w.fresh = map[string]*answerRef{}
+	w.fresh = map[string]*outputRef{}
 	for _, s := range p.Steps {
-		recorded := w.store.record.get(s.source.path).answer
+		recorded := w.store.manifest.get(s.source.path).output
 		switch s.Action {
 		case Keep, Question:
 		case Skip, Continue: // its task has failed, or its results could not be written
@@ -69,8 +70,8 @@ func (w *printer) begin(p *Plan) {
 	}
 }
 
-// add notes the new answer of a row.
-func (w *printer) add(item string, a *answerRef) {
+// add sets the new output of a row, or withdraws its output if a is nil. It does nothing before begin.
+func (w *printer) add(item string, a *outputRef) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.current != nil {
@@ -78,7 +79,8 @@ func (w *printer) add(item string, a *answerRef) {
 	}
 }
 
-func (w *printer) answerAt(place int) *answerRef {
+// outputAt returns the up-to-date output of the row with the index place, or nil if there is none yet.
+func (w *printer) outputAt(place int) *outputRef {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a, isOutdated := w.fresh[w.line.Items[place].Name]; isOutdated {
@@ -87,14 +89,15 @@ func (w *printer) answerAt(place int) *answerRef {
 	return w.current[place]
 }
 
-// printReady prints up to the first row without an answer.
+// printReady prints the next rows in order, up to the first one without output, and flushes. It does nothing before begin, or if Printer.AtEnd is
+// true.
 func (w *printer) printReady() error {
 	if w.current == nil || w.line.Printer.AtEnd() {
 		return nil
 	}
 	w.printing.Lock()
 	defer w.printing.Unlock()
-	for w.next < len(w.current) && w.answerAt(w.next) != nil {
+	for w.next < len(w.current) && w.outputAt(w.next) != nil {
 		if err := w.printNext(Outcome{}); err != nil {
 			return err
 		}
@@ -102,24 +105,24 @@ func (w *printer) printReady() error {
 	return w.line.Printer.Flush()
 }
 
-// printNext gives an outcome its place and its answer, and prints it.
+// printNext fills o with the index and the cached output of the next row, prints it, and advances to the following row.
 func (w *printer) printNext(o Outcome) (err error) {
 	o.Place = w.next
 	w.next++
-	a := w.answerAt(o.Place)
+	a := w.outputAt(o.Place)
 	if a == nil {
 		w.missing++
 		return w.line.Printer.Print(o)
 	}
-	o.Answer, err = w.store.packs.read(a)
+	o.Output, err = w.store.packs.read(a)
 	if err != nil {
 		return fmt.Errorf("the recorded output of %s cannot be read: %w", w.line.Items[o.Place].Show(), err)
 	}
 	return w.line.Printer.Print(o)
 }
 
-// printRest ends the output of a run, when no delivery is open.
-func (r *pass) printRest(p *Plan) error {
+// printRest prints all remaining rows, with their failures and result paths, and flushes. Call it at the end of a run, when no Delivery is active.
+func (r *syncRun) printRest(p *Plan) error {
 	w := r.printer
 	if w.current == nil {
 		return nil
@@ -131,13 +134,13 @@ func (r *pass) printRest(p *Plan) error {
 		stopped[s.Name] = s
 	}
 	for _, item := range p.line.Items[w.next:] {
-		e := r.record.get(r.paths.rel(item.Path))
+		e := r.manifest.get(r.paths.rel(item.Path))
 		o := Outcome{Why: r.failed[e.path]}
 		o.Failed = o.Why != ""
 		if s := stopped[item.Name]; s != nil {
 			o.Failed, o.Why = s.Action != Wait, s.Why
 		} else if e.state == stateDone {
-			o.Results = task.Map(e.results, func(c content) string { return r.paths.abs(c.path) })
+			o.Results = task.Map(e.results, func(c snapshot) string { return r.paths.abs(c.path) })
 		}
 		if err := w.printNext(o); err != nil {
 			return err

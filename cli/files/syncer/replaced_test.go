@@ -22,7 +22,7 @@ func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
 		w.write("a.src", "1")
 		w.wantRun(oneMade)
 		w.work = "v"
-		w.between = func() error { return os.ErrDeadlineExceeded } // the record must remember where the result comes from
+		w.between = func() error { return os.ErrDeadlineExceeded } // the manifest must remember where the result comes from
 		w.refuses = func(string) error { return os.ErrPermission }
 		_, _ = w.sync()
 		w.between = func() error { return nil }

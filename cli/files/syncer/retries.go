@@ -8,18 +8,18 @@ import (
 	"lanjobs/task"
 )
 
-// The ledger decides which attempt of a task counts, and a user may retry a task after the record has got its outcome. This file compares the
-// record with the ledger, for files and rows alike: before a run is planned, and again when its jobs have ended. Only a later success changes
+// The ledger decides which attempt of a task counts, and a user may retry a task after the manifest has got its outcome. This file compares the
+// manifest with the ledger, for files and rows alike: before a run is planned, and again when its jobs have ended. Only a later success changes
 // an entry. A retry that still runs, has failed or was cancelled changes nothing, and no run waits for it.
 
-// Ledger tells what has become of the jobs of a line.
+// Ledger gives access to the cluster's state of the jobs that a command line has submitted.
 type Ledger interface {
-	// Versions returns the stored jobs that a user may have retried, each with a word that changes whenever one of its tasks succeeds. It sends
+	// Versions returns the stored jobs that a user may have retried, each with a version string that changes whenever one of its tasks succeeds. It sends
 	// one request, and returns nothing if no cluster answers.
 	Versions(ctx context.Context) map[task.JobID]string
 	// Work returns a digest of a job's command as it is now, and of the files that all its tasks get. Limits do not count.
 	Work(ctx context.Context, job task.JobID) (string, error)
-	// Successes returns the tasks of a job that have succeeded and make final results or answers.
+	// Successes returns the tasks of a job that have succeeded and make final results or output.
 	Successes(ctx context.Context, job task.JobID) ([]Success, error)
 }
 
@@ -30,28 +30,29 @@ type Success struct {
 	Fence task.Fence
 }
 
-// retryCheck is one comparison of the record with the ledger.
+// retryCheck is one comparison of the manifest with the ledger.
 type retryCheck struct {
-	cfg     *Config
-	line    *Line
-	record  *record
-	paths   *locator
-	scanner *scanner
+	cfg      *Config
+	line     *Line
+	manifest *manifest
+	paths    *pathResolver
+	scanner  *scanner
 
-	items   map[string]Item // by their paths in the record; nil until a job has changed
+	items   map[string]Item // by their manifest paths; nil until a job has changed
 	changed map[string]bool // the paths of the entries that are to be fetched, or to run again
 }
 
-// checkRetries updates the entries whose tasks have a later success, and returns the paths of those that need work now.
+// checkRetries asks the ledger for tasks that have succeeded in a retry since the manifest got their outcome, and updates their entries. It returns
+// the manifest paths of the items that must now be fetched or run again.
 func (f *Folder) checkRetries(ctx context.Context, line *Line) map[string]bool {
-	record := f.store.record
-	if line.Ledger == nil || line.IsAlwaysDue || !record.hasJobNotes() {
+	m := f.store.manifest
+	if line.Ledger == nil || line.IsAlwaysDue || !m.hasJobNotes() {
 		return nil
 	}
-	c := &retryCheck{cfg: &f.Config, line: line, record: record, paths: f.paths, scanner: f.scanner, changed: map[string]bool{}}
+	c := &retryCheck{cfg: &f.Config, line: line, manifest: m, paths: f.paths, scanner: f.scanner, changed: map[string]bool{}}
 	versions := line.Ledger.Versions(ctx)
 	for _, job := range slices.Sorted(maps.Keys(versions)) {
-		note, isOurs := record.noteOf(job)
+		note, isOurs := m.noteOf(job)
 		if !isOurs || note.version == versions[job] {
 			continue
 		}
@@ -62,18 +63,19 @@ func (f *Folder) checkRetries(ctx context.Context, line *Line) map[string]bool {
 			continue
 		}
 		note.version = versions[job]
-		record.putNote(job, note)
+		m.putNote(job, note)
 	}
 	return c.changed
 }
 
-// compareJob updates the entries whose last attempt belongs to a job.
+// compareJob updates each entry whose task in job has a newer success. The entry is reopened to fetch that success if its inputs are unchanged, and
+// otherwise set to run again. Results in place and results that the user has edited stay, with a message.
 func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote) error {
 	successes, err := c.line.Ledger.Successes(ctx, job)
 	if err != nil {
 		return err
 	}
-	overtaken := c.overtakenBy(job, successes)
+	overtaken := c.supersededBy(job, successes)
 	if len(overtaken) == 0 {
 		return nil
 	}
@@ -84,32 +86,33 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 	c.indexItems()
 	var inPlace, edited []string
 	for _, e := range overtaken {
-		receipt, isDelivered := newReceipt(ctx, c.line, c.scanner, &e)
+		receipt, isDelivered := unrecordedReceipt(ctx, c.line, c.scanner, &e)
 		switch {
-		case isDelivered && c.record.hasWorkOf(receipt.Job, &e):
-			e.acceptInPlace(c.scanner.mark(receipt.content(e.path)))
+		case isDelivered && c.manifest.hasWorkOf(receipt.Job, &e):
+			e.acceptInPlace(c.scanner.tagResult(receipt.snapshot(e.path)))
 		case e.isDoneInPlace():
 			inPlace = append(inPlace, e.path)
 		case c.hasEditedResult(ctx, &e):
 			edited = append(edited, c.showSource(e.path))
 		case inputs == note.inputs && c.isUntouched(&e):
-			c.record.reopen(&e)
+			c.manifest.reopen(&e)
 			c.changed[e.path] = true
 		default:
-			e.runAgain()
+			e.forceRerun()
 			c.changed[e.path] = true
 		}
 		if ctx.Err() != nil { // a file was not read to its end
 			return context.Cause(ctx)
 		}
-		c.record.put(e)
+		c.manifest.put(e)
 	}
 	c.sayNotFetched(job, inPlace, edited)
 	return nil
 }
 
-// overtakenBy returns copies of the entries of a job that have a later success than their last attempt. The copies have its fence.
-func (c *retryCheck) overtakenBy(job task.JobID, successes []Success) (overtaken []entry) {
+// supersededBy returns copies of the entries whose last attempt was in job, and whose task has a success with a higher fencing token. The copies
+// carry that token.
+func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (overtaken []entry) {
 	ofShard, ofPath := map[int]task.Fence{}, map[string]task.Fence{}
 	for _, s := range successes {
 		if c.cfg.HasRows {
@@ -118,7 +121,7 @@ func (c *retryCheck) overtakenBy(job task.JobID, successes []Success) (overtaken
 			ofPath[c.paths.rel(s.Path)] = s.Fence
 		}
 	}
-	for _, e := range c.record.entries {
+	for _, e := range c.manifest.entries {
 		if e.last.job != job || e.job != "" || !e.isSource() {
 			continue
 		}
@@ -136,6 +139,7 @@ func (c *retryCheck) overtakenBy(job task.JobID, successes []Success) (overtaken
 	return overtaken
 }
 
+// indexItems builds c.items on the first call.
 func (c *retryCheck) indexItems() {
 	if c.items != nil {
 		return
@@ -146,6 +150,7 @@ func (c *retryCheck) indexItems() {
 	}
 }
 
+// showSource returns the name that messages use for the source at a manifest path.
 func (c *retryCheck) showSource(path string) string {
 	if item, isListed := c.items[path]; isListed {
 		return item.Show()
@@ -155,50 +160,51 @@ func (c *retryCheck) showSource(path string) string {
 
 // isDoneInPlace reports whether a result has replaced the source of an entry. A retry then gets that result as its input.
 func (e *entry) isDoneInPlace() bool {
-	_, inPlace := e.inPlace()
-	return inPlace && (e.state == stateDone || slices.Contains(e.passed, e.work))
+	_, inPlace := e.inPlaceResult()
+	return inPlace && (e.state == stateDone || slices.Contains(e.appliedWork, e.work))
 }
 
 // hasEditedResult reports whether a person has changed a result of a finished item.
 func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry) bool {
-	return e.state == stateDone && slices.ContainsFunc(e.results, func(r content) bool {
+	return e.state == stateDone && slices.ContainsFunc(e.results, func(r snapshot) bool {
 		there, err := c.scanner.fileAt(r.path)
-		if err != nil || there.mayHave(ctx, r) {
+		if err != nil || there.mayMatch(ctx, r) {
 			return false
 		}
 		return !c.line.isDeliveredBy(ctx, e.last.job, c.scanner, r.path)
 	})
 }
 
-// isUntouched reports whether the line still has the item of an entry, with the same work, and nobody has touched its source since the submit.
-// A retry reads the source as it is at that moment, so an edit that was undone may have reached it.
+// isUntouched reports whether e is still an item with the same work, and nobody has touched its source since the submit. A retry reads the source as
+// it is at that moment, so even an edit that was undone may have reached the task.
 func (c *retryCheck) isUntouched(e *entry) bool {
 	item, isListed := c.items[e.path]
-	if !isListed || item.Lack != "" || e.work != item.workIn(c.line.Work) {
+	if !isListed || item.Lack != "" || e.work != item.workKey(c.line.Work) {
 		return false
 	}
 	now, err := c.scanner.stampOf(item)
 	return err == nil && now.fingerprint() == e.last.source
 }
 
-// reopen makes an entry await the job of its last attempt again.
-func (r *record) reopen(e *entry) {
+// reopen puts e back into stateSent, awaiting the job of its last attempt, so that the run fetches the newer success. The caller must put e.
+func (r *manifest) reopen(e *entry) {
 	if e.state == stateDone && e.stopped == "" {
-		e.former = asHistory(e.former)
+		e.oldResults = asHistory(e.oldResults)
 	}
-	if e.stopped != "" || slices.ContainsFunc(e.results, content.wasAdopted) { // the command may be unable to make these files again
-		e.former, e.results = e.made(), nil
+	if e.stopped != "" || slices.ContainsFunc(e.results, snapshot.wasAdopted) { // the command may be unable to make these files again
+		e.oldResults, e.results = e.allResults(), nil
 	}
 	e.state = stateSent
 	e.job = e.last.job
-	e.answer = nil
+	e.output = nil
 	e.stopped = ""
-	e.note = outlasting(e.note)
+	e.note = noteForRerun(e.note)
 	r.reopened[e.path] = true
 }
 
-// runAgain makes the next plan run the item of an entry, because its later success may come from another command or other inputs.
-func (e *entry) runAgain() {
+// forceRerun changes a done or failed entry so that the next plan runs its item. It is for a newer success that may come from another command or
+// other inputs.
+func (e *entry) forceRerun() {
 	switch e.state {
 	case stateDone:
 		e.work = unknownWork
@@ -207,7 +213,7 @@ func (e *entry) runAgain() {
 	}
 }
 
-// sayNotFetched names the items that keep an earlier result.
+// sayNotFetched tells the user which newer results of job are not fetched, because the earlier ones were made in place or have been edited.
 func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
 	if len(inPlace) > 0 {
 		c.cfg.Warn("lanjobs: warning: job %s has newer results for %s. They are not fetched, because a retry may have been a second pass in place.",
@@ -219,12 +225,13 @@ func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
 	}
 }
 
-// followRetries deals with the tasks that were retried while this run had jobs, until the record agrees with the ledger.
-func (r *pass) followRetries(ctx context.Context, p *Plan, perJob int) error {
+// followRetries fetches or runs again the items whose tasks were retried during this run, until the manifest agrees with the ledger. It does nothing
+// if the run had no jobs.
+func (r *syncRun) followRetries(ctx context.Context, p *Plan, perJob int) error {
 	for r.jobs > 0 {
 		changed := r.checkRetries(ctx, r.line)
 		if len(changed) == 0 {
-			r.record.dropUnusedNotes()
+			r.manifest.dropUnusedNotes()
 			return r.store.save()
 		}
 		if err := r.redo(ctx, p, changed, perJob); err != nil {
@@ -234,13 +241,14 @@ func (r *pass) followRetries(ctx context.Context, p *Plan, perJob int) error {
 	return nil
 }
 
-// redo fetches the later successes of the items at some paths, and runs those items again for which that is impossible.
-func (r *pass) redo(ctx context.Context, p *Plan, paths map[string]bool, perJob int) error {
+// redo fetches the newer successes of the items at paths, and runs an item again where that is impossible. A row that was already printed is reported
+// as failed.
+func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJob int) error {
 	if r.cfg.HasRows {
 		r.scanner.indexRows(r.line)
 	}
 	r.owners.load()
-	steps, printed := r.withdraw(p, paths)
+	steps, printed := r.resetItems(p, paths)
 	r.replan(ctx, steps)
 	if err := r.collectContinued(ctx, steps); err != nil {
 		return err
@@ -250,9 +258,9 @@ func (r *pass) redo(ctx context.Context, p *Plan, paths map[string]bool, perJob 
 		return r.made[path] || r.failed[path] != "" || r.undelivered[path] || s.Action == Wait
 	})
 	r.replan(ctx, unfinished)
-	r.noteSteps(ctx, p, unfinished)
-	for _, some := range r.line.jobs((&Plan{Steps: unfinished}).With(Start), perJob) {
-		if err := r.startAll(ctx, some); err != nil {
+	r.recordSteps(ctx, p, unfinished)
+	for _, some := range r.line.splitIntoJobs((&Plan{Steps: unfinished}).With(Start), perJob) {
+		if err := r.runSteps(ctx, some); err != nil {
 			return err
 		}
 	}
@@ -264,8 +272,9 @@ func (r *pass) redo(ctx context.Context, p *Plan, paths map[string]bool, perJob 
 	return nil
 }
 
-// withdraw forgets what this run knows about the items at some paths. It returns their steps, and the paths of those that are printed already.
-func (r *pass) withdraw(p *Plan, paths map[string]bool) (steps []*Step, printed []string) {
+// resetItems discards this run's outcome and output for the items at paths. It returns their steps, which it adds to p where missing, and the paths
+// of the rows that were already printed.
+func (r *syncRun) resetItems(p *Plan, paths map[string]bool) (steps []*Step, printed []string) {
 	planned := map[string]*Step{}
 	for _, s := range p.Steps {
 		planned[s.source.path] = s
@@ -292,9 +301,9 @@ func (r *pass) withdraw(p *Plan, paths map[string]bool) (steps []*Step, printed 
 	return steps, printed
 }
 
-// replan decides anew what happens to the items of some steps.
-func (r *pass) replan(ctx context.Context, steps []*Step) {
-	defer r.scanner.lookOnce()()
+// replan plans the item of each step again, and overwrites the step.
+func (r *syncRun) replan(ctx context.Context, steps []*Step) {
+	defer r.scanner.beginScan()()
 	for _, s := range steps {
 		*s = *r.planner.planItem(ctx, s.Item, false)
 	}

@@ -327,13 +327,13 @@ func TestRowOfAJobThatWasUpdatedDuringItsRunRunsAgainInThatRun(t *testing.T) {
 }
 
 // Release 0.12.0 has left such an entry if a row was retried after its failure.
-func TestFinishedRowWithTheAnswerOfAFailureRunsAgain(t *testing.T) {
+func TestFinishedRowWithTheOutputOfAFailureRunsAgain(t *testing.T) {
 	s := newSweep(t, 0)
 	s.rows = []string{"bad"}
 	s.wantRows(1, "w(bad:)#1")
-	spoilt, err := readRecord(s.path(s.recordName()))
+	spoilt, err := readManifest(s.path(s.recordName()))
 	s.must(err)
-	e := spoilt.get(RecordDir + "/bad.1")
+	e := spoilt.get(ManifestDir + "/bad.1")
 	e.state, e.last = stateDone, attempt{}
 	spoilt.put(e)
 	s.must(spoilt.save())
@@ -342,7 +342,7 @@ func TestFinishedRowWithTheAnswerOfAFailureRunsAgain(t *testing.T) {
 
 func TestNotesOfJobsAreBounded(t *testing.T) {
 	w := oneFileDone(t)
-	r, err := readRecord(w.path(w.recordName()))
+	r, err := readManifest(w.path(w.recordName()))
 	w.must(err)
 	for i := range maxUnusedNotes + 1 {
 		r.putNote(task.JobID(fmt.Sprint("old", i)), jobNote{work: "w", inputs: "i"})
@@ -350,7 +350,7 @@ func TestNotesOfJobsAreBounded(t *testing.T) {
 	w.must(r.save())
 	w.write("b.src", "2")
 	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
-	r, err = readRecord(r.path)
+	r, err = readManifest(r.path)
 	w.must(err)
 	noted := slices.DeleteFunc(task.Map(slices.Collect(maps.Values(r.entries)), (*entry).notedJob), func(job task.JobID) bool { return job == "" })
 	if slices.Sort(noted); !slices.Equal(noted, []task.JobID{"j1", "j2"}) {

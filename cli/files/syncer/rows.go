@@ -16,10 +16,10 @@ import (
 // A row of a table, a line of a list and a single command are sources without a file. This file gives them what the other files of the
 // package ask of a source: a path, a stamp and a checksum. The last two stand for the row's own files.
 
-// Row is what an item has in place of a file.
+// Row is a source that is not a file: a row of a table, a line of a list, or a single command.
 type Row struct {
 	Text      string // as the list has it
-	IsCommand bool   // the line has no list
+	IsCommand bool   // the command line has no list
 	Files     []File // the inputs that other rows need not have. Rows with the same long list should share it
 	// Parts is set instead of Files if the row shares a long list with others, but not all its files.
 	Parts *Parts
@@ -31,6 +31,7 @@ type Parts struct {
 	Join  func() []File // returns what Row.Files would be. The checksum of a row depends on that order
 }
 
+// joined returns the row's input files as one list.
 func (r *Row) joined() []File {
 	if r.Parts != nil {
 		return r.Parts.Join()
@@ -40,18 +41,19 @@ func (r *Row) joined() []File {
 
 // File is an input.
 type File struct {
-	Name string // as the line has it
+	Name string // as the command line has it
 	Path string
 }
 
-// RowItem returns the item for a row. id must be unique in the list, and must not depend on the row's position. No file has the item's path.
+// RowItem returns the item for a row, with a synthetic path that no file has. id must be unique in the list, and must not depend on the row's
+// position.
 func (f *Folder) RowItem(id string, row *Row) Item {
 	const separator = string(filepath.Separator)
-	path := strings.TrimSuffix(f.Dir, separator) + separator + RecordDir + separator + id
+	path := strings.TrimSuffix(f.Dir, separator) + separator + ManifestDir + separator + id
 	return Item{Name: path[len(path)-len(id):], Path: path, Row: row}
 }
 
-// Show returns what a message calls an item.
+// Show returns the name that messages use for the item.
 func (i Item) Show() string {
 	switch {
 	case i.Row == nil:
@@ -62,6 +64,7 @@ func (i Item) Show() string {
 	return task.ShowFile(i.Row.Text)
 }
 
+// stampOf returns the current stamp of an item's file, or the combined stamp of a row's files.
 func (sc *scanner) stampOf(i Item) (Stamp, error) {
 	if i.Row != nil {
 		return sc.stampOfRow(i.Row).Stamp, nil
@@ -69,11 +72,11 @@ func (sc *scanner) stampOf(i Item) (Stamp, error) {
 	return StampOf(i.Path)
 }
 
-// isRowWithLack reports whether the item is a row that is refused, whatever the record and its results say. A run does not look at those,
+// isRowWithMissingInput reports whether the item is a row that lacks an input. Such a row is refused without a look at the manifest or its results,
 // because a wrong folder can leave a million rows without their files. A file is different: it may be gone, or be a result.
-func (i Item) isRowWithLack() bool { return i.Row != nil && i.Lack != "" }
+func (i Item) isRowWithMissingInput() bool { return i.Row != nil && i.Lack != "" }
 
-// hasFiles reports whether somebody may be writing to the item.
+// hasFiles reports whether the item is a file, or a row with input files of its own.
 func (i Item) hasFiles() bool { return i.Row == nil || len(i.Row.Files) > 0 || i.Row.Parts != nil }
 
 // Inputs returns the lists of the files that a task reads for the item.
@@ -87,22 +90,23 @@ func (i Item) Inputs() [][]File {
 	return [][]File{i.Row.Files}
 }
 
-// listStamp describes the files of a row.
+// listStamp is the combined stamp of a row's files.
 type listStamp struct {
-	Stamp        // it changes whenever that of a file does. Its date is no time, and can only be compared for equality
-	newest int64 // the latest date of the files
+	Stamp        // changes whenever the stamp of a file does; Modified is a hash, and can only be compared for equality
+	newest int64 // the latest mtime of the files
 }
 
 // noFiles is the stamp of a row without files. An empty source may have an empty result, but no row is empty.
 var noFiles = listStamp{Stamp: Stamp{Size: 1}}
 
+// stampOfRow returns the combined stamp of all input files of a row.
 func (sc *scanner) stampOfRow(r *Row) listStamp {
 	if r.Parts == nil {
-		return sc.stampOfList(r.Files, sc.seenOf(r.Files))
+		return sc.stampOfList(r.Files, sc.cacheFor(r.Files))
 	}
 	all, dates := noFiles, fnv.New64a()
 	for _, files := range r.Parts.Lists {
-		part := sc.stampOfList(files, sc.seenOf(files))
+		part := sc.stampOfList(files, sc.cacheFor(files))
 		fmt.Fprintln(dates, part.Modified)
 		all.Size += part.Size - noFiles.Size
 		all.Touched += part.Touched
@@ -112,22 +116,23 @@ func (sc *scanner) stampOfRow(r *Row) listStamp {
 	return all
 }
 
-// hasJoinedStamp reports whether a row with Parts is as 0.8.0 has recorded it, which made one list of them.
-func (sc *scanner) hasJoinedStamp(item Item, e *entry) bool {
+// hasLegacyStamp reports whether e has the stamp that 0.8.0 would compute for the item now. That release joined the Parts of a row into one list.
+func (sc *scanner) hasLegacyStamp(item Item, e *entry) bool {
 	if item.Row == nil || item.Row.Parts == nil || e.state == stateNew || e.Modified < 0 {
 		return false
 	}
-	return sc.stampOfList(item.Row.joined(), sc.seen.byPath()).Same(e.Stamp)
+	return sc.stampOfList(item.Row.joined(), sc.cache.byPath()).Same(e.Stamp)
 }
 
-func (sc *scanner) stampOfList(files []File, seen seen) listStamp {
+// stampOfList returns the combined stamp of files: the sum of their sizes and of their ctimes, and a hash of their names, sizes and mtimes.
+func (sc *scanner) stampOfList(files []File, cache scanCache) listStamp {
 	if len(files) == 0 {
 		return noFiles
 	}
-	return seen.listStamps.get(idOf(files), func() listStamp {
+	return cache.listStamps.get(idOf(files), func() listStamp {
 		all, dates := noFiles, fnv.New64a()
 		for _, file := range files {
-			one := seen.stamps.get(file.Path, func() fileStamp {
+			one := cache.stamps.get(file.Path, func() fileStamp {
 				stamp, err := StampOf(file.Path)
 				return fileStamp{stamp, err == nil}
 			})
@@ -141,7 +146,7 @@ func (sc *scanner) stampOfList(files []File, seen seen) listStamp {
 	})
 }
 
-// indexRows lets fileAt find the rows of a line by their paths in the record. A run with nothing to do does not need that.
+// indexRows builds the index that lets fileAt find rows by their manifest paths, unless it exists. A run with nothing to do does not need it.
 func (sc *scanner) indexRows(line *Line) {
 	if sc.rows != nil {
 		return
@@ -158,17 +163,17 @@ type listSum struct {
 	isReadable bool
 }
 
-// sumOfRow returns the checksum of the row at a path of the record, or "" if one of its files cannot be read.
+// sumOfRow returns a checksum over a row's manifest path and the names and contents of its files, or "" if one of the files cannot be read.
 func (sc *scanner) sumOfRow(ctx context.Context, path string, row *Row) task.Sum {
 	list := row.joined()
-	seen := sc.seenOf(list)
+	cache := sc.cacheFor(list)
 	if row.Parts != nil {
-		seen = seen.byPath()
+		cache = cache.byPath()
 	}
-	files := seen.listSums.get(idOf(list), func() listSum {
+	files := cache.listSums.get(idOf(list), func() listSum {
 		var text []byte
 		for _, own := range list {
-			one := seen.sums.get(own.Path, func() fileSum { return sc.sumOfInput(ctx, own.Path) })
+			one := cache.sums.get(own.Path, func() fileSum { return sc.sumOfInput(ctx, own.Path) })
 			if !one.isReadable {
 				return listSum{}
 			}
@@ -182,6 +187,7 @@ func (sc *scanner) sumOfRow(ctx context.Context, path string, row *Row) task.Sum
 	return filestore.SumOfText(path + files.text)
 }
 
+// sumOfInput returns the checksum of one input file of a row. A missing file counts as readable, with an empty checksum.
 func (sc *scanner) sumOfInput(ctx context.Context, path string) fileSum {
 	file, err := sc.sourceAt(path) // many rows may name the same large file
 	if errors.Is(err, fs.ErrNotExist) {
@@ -191,13 +197,13 @@ func (sc *scanner) sumOfInput(ctx context.Context, path string) fileSum {
 	return fileSum{sum, sum != ""}
 }
 
-// refuseRowInPlace stops a row whose result would replace one of its own files. Each run would then change that file once more.
+// refuseRowInPlace refuses a row whose result would replace one of its own input files. Each run would then change that file once more.
 func (pl *planner) refuseRowInPlace(s *Step) {
 	if s.Row == nil || len(s.results) == 0 || s.Action == Keep || s.Action == Continue {
 		return
 	}
 	for _, files := range s.Inputs() {
-		inputs := pl.scanner.placesOf(files)
+		inputs := pl.scanner.indexFiles(files)
 		for _, r := range s.results {
 			for _, own := range inputs.find(r.path) {
 				s.Action = Refuse
@@ -207,9 +213,10 @@ func (pl *planner) refuseRowInPlace(s *Step) {
 	}
 }
 
-func (sc *scanner) placesOf(files []File) byFile[File] {
-	return sc.seenOf(files).listPlaces.get(idOf(files), func() byFile[File] {
-		index := newByFile[File](sc.paths.spellings)
+// indexFiles returns an index of files by their manifest paths.
+func (sc *scanner) indexFiles(files []File) pathMap[File] {
+	return sc.cacheFor(files).listPlaces.get(idOf(files), func() pathMap[File] {
+		index := newPathMap[File](sc.paths.pathMatcher)
 		for _, own := range files {
 			index.add(sc.paths.rel(own.Path), own)
 		}

@@ -65,7 +65,7 @@ func TestOutputOfAnEarlierCommandGoesWhenItsRowsHaveRunAgain(t *testing.T) {
 	}
 }
 
-func TestRenamedListTakesItsAnswersAlong(t *testing.T) {
+func TestRenamedListKeepsItsCachedOutput(t *testing.T) {
 	s := newSweep(t, 0, "%.out")
 	s.wantRuns(2, "a", "b")
 	old := s.packs()[0]
@@ -79,7 +79,7 @@ func TestRenamedListTakesItsAnswersAlong(t *testing.T) {
 func TestAdoptedRowRunsWhenItsOutputIsWanted(t *testing.T) {
 	s := newSweep(t, 0, "%.out")
 	s.write("a.out", "mine")
-	if sum := s.wantRuns(0, "a"); sum.Failed != 1 || sum.Unanswered != 1 {
+	if sum := s.wantRuns(0, "a"); sum.Failed != 1 || sum.WithoutOutput != 1 {
 		t.Errorf("the user's file is not in the way: %+v", sum)
 	}
 	s.quiet = true
@@ -121,7 +121,7 @@ func TestRowDoesNotReplaceItsOwnInput(t *testing.T) {
 }
 
 // 0.7.0 would take a line with an answer for a damaged one.
-func TestOnlyARecordOfRowsHasVersion2(t *testing.T) {
+func TestOnlyAManifestOfRowsHasVersion2(t *testing.T) {
 	s := newSweep(t, 0)
 	s.wantRuns(1, "a")
 	files := syncedWorld(t, "%.out")

@@ -25,20 +25,20 @@ type Runner interface {
 	Cancel(ctx context.Context, job task.JobID)
 }
 
-// pass carries out one plan, and gathers what has happened for the summary.
-type pass struct {
-	cfg       *Config
-	line      *Line
-	runner    Runner
-	readAhead readAhead // for each job
+// syncRun executes one plan, and gathers what has happened for the summary.
+type syncRun struct {
+	cfg        *Config
+	line       *Line
+	runner     Runner
+	hashBudget hashBudget // for each job
 
 	planAgain    func(context.Context, Line) (*Plan, error)
 	planner      *planner // for single items
 	checkRetries func(context.Context, *Line) map[string]bool
 
 	store    *store
-	record   *record // that of store
-	paths    *locator
+	manifest *manifest // that of store
+	paths    *pathResolver
 	scanner  *scanner
 	owners   *owners
 	inputs   *InputNotes
@@ -49,31 +49,31 @@ type pass struct {
 
 	jobs           int
 	kept           []string          // files that it has moved to .lanjobs-replaced
-	made           map[string]bool   // by source
+	made           map[string]bool   // the manifest paths of the sources whose results this run has delivered
 	changed        []string          // the watched files that have changed during a job
 	isOfEarlierRun bool              // as in Summary
 	hasOtherWork   bool              // a job has got other inputs than the plan had
 	undelivered    map[string]bool   // the sources whose results wait in their jobs
 	failed         map[string]string // the failures to report, by source
 
-	// The next fields have paths of the record.
-	unannounced  []string // the files that have got a second pass which the plan has not foreseen
-	movedSurplus []string
-	leftSurplus  []string
-	maybeSurplus []string // earlier versions, and results with IsUntouched
+	// The next fields have manifest paths.
+	unannounced   []string // the files that have got a second pass which the plan has not foreseen
+	movedObsolete []string
+	leftObsolete  []string
+	maybeObsolete []string // earlier versions, and results with IsUntouched
 }
 
-func newPass(f *Folder, p *Plan, runner Runner) *pass {
-	return &pass{
+func newSyncRun(f *Folder, p *Plan, runner Runner) *syncRun {
+	return &syncRun{
 		cfg:          &f.Config,
 		line:         &p.line,
 		runner:       runner,
-		planAgain:    f.planFromRecord,
+		planAgain:    f.planFromManifest,
 		planner:      newPlanner(f, p.line),
 		checkRetries: f.checkRetries,
-		readAhead:    f.readAhead,
+		hashBudget:   f.hashBudget,
 		store:        f.store,
-		record:       f.store.record,
+		manifest:     f.store.manifest,
 		paths:        f.paths,
 		scanner:      f.scanner,
 		owners:       f.owners,
@@ -88,12 +88,13 @@ func newPass(f *Folder, p *Plan, runner Runner) *pass {
 	}
 }
 
-// run implements Folder.Run.
-func (r *pass) run(ctx context.Context, p *Plan, perJob int) (Summary, error) {
+// execute implements Folder.Run. It finishes the jobs of earlier runs, records the steps that need no job, runs the new jobs one after the other,
+// follows retries, and reviews and reports the outcome.
+func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 	err := r.continueJobs(ctx, p)
 	if err == nil {
-		r.noteWork(&p.line)
-		r.noteSteps(ctx, p, p.Steps)
+		r.recordWorkAlias(&p.line)
+		r.recordSteps(ctx, p, p.Steps)
 		err = cmp.Or(r.store.save(), context.Cause(ctx))
 	}
 	if err == nil {
@@ -101,29 +102,29 @@ func (r *pass) run(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 		err = r.printer.printReady()
 	}
 	if len(p.With(Start)) > 0 && err == nil {
-		r.sayLacks(p)
+		r.sayMissingInputs(p)
 		p.announceSecondPass(r.cfg, r.replaced.Path())
 	}
 	var steps []*Step
 	if err == nil {
-		steps, err = r.tryMarker(ctx, p)
+		steps, err = r.probeMarker(ctx, p)
 	}
-	jobs := p.line.jobs(steps, perJob)
+	jobs := p.line.splitIntoJobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
 		r.cfg.Detail("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), r.cfg.itemsWord(), len(jobs))
 	}
 	for _, some := range jobs {
 		if err == nil {
-			err = r.startAll(ctx, some)
+			err = r.runSteps(ctx, some)
 		}
 	}
 	if err == nil {
 		err = r.followRetries(ctx, p, perJob)
 	}
 	if err == nil {
-		err = r.reviewMade(ctx, p)
+		err = r.reviewDelivered(ctx, p)
 	}
-	if err == nil || r.jobs > 0 && ctx.Err() == nil { // a job that was cancelled must not hide the other answers
+	if err == nil || r.jobs > 0 && ctx.Err() == nil { // a job that was cancelled must not hide the output of the other rows
 		err = cmp.Or(err, r.printRest(p))
 	}
 	if err == nil && r.cfg.HasRows && !r.cfg.DryRun {
@@ -132,8 +133,8 @@ func (r *pass) run(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 	return r.report(p), err
 }
 
-// sayLacks names the missing inputs before the work, which may take hours.
-func (r *pass) sayLacks(p *Plan) {
+// sayMissingInputs prints a note with the missing inputs of refused items. It comes before the work, which may take hours.
+func (r *syncRun) sayMissingInputs(p *Plan) {
 	const shown = 5
 	lacking := slices.DeleteFunc(p.With(Refuse), func(s *Step) bool { return s.Lack == "" })
 	if len(lacking) > 0 {
@@ -141,16 +142,16 @@ func (r *pass) sayLacks(p *Plan) {
 	}
 }
 
-// tidy ends a run over rows, whose jobs have all ended.
-func (r *pass) tidy(ctx context.Context) {
-	r.written.noteAfterJobs(ctx, r.readAhead)
-	if err := r.store.tidyAnswers(); err != nil {
+// tidy cleans up after a run over rows: it records the files that the command has written, and compacts the output cache. All jobs must have ended.
+func (r *syncRun) tidy(ctx context.Context) {
+	r.written.noteAfterJobs(ctx, r.hashBudget)
+	if err := r.store.compactPacks(); err != nil {
 		r.cfg.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
 	}
 }
 
-// jobs divides the steps that run into jobs.
-func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
+// splitIntoJobs partitions steps into jobs: with Divide if that is set, and otherwise into chunks of perJob.
+func (l *Line) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
 	if l.Divide == nil {
 		return slices.Collect(slices.Chunk(steps, perJob))
 	}
@@ -163,11 +164,12 @@ func (l *Line) jobs(steps []*Step, perJob int) [][]*Step {
 	})
 }
 
-// continueJobs ends the jobs of earlier runs, and then renews the plan.
-func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
+// continueJobs deals with the jobs of earlier runs. It cancels the outdated ones, and collects the results of those that p continues. If there were
+// any to collect, it replaces *p with a new plan.
+func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 	wanted := r.continuedByJob(p.Steps)
 	cancelled := map[task.JobID]bool{"": true}
-	outdated := task.Map(p.With(Start), func(s *Step) task.JobID { return r.record.get(s.source.path).job })
+	outdated := task.Map(p.With(Start), func(s *Step) task.JobID { return r.manifest.get(s.source.path).job })
 	for _, job := range slices.Concat(outdated, p.abandoned) {
 		if wanted[job] == nil && !cancelled[job] {
 			r.runner.Cancel(ctx, job)
@@ -191,17 +193,17 @@ func (r *pass) continueJobs(ctx context.Context, p *Plan) error {
 }
 
 // continuedByJob groups the steps with the action Continue by their jobs.
-func (r *pass) continuedByJob(steps []*Step) map[task.JobID][]*Step {
+func (r *syncRun) continuedByJob(steps []*Step) map[task.JobID][]*Step {
 	byJob := map[task.JobID][]*Step{}
 	for _, s := range (&Plan{Steps: steps}).With(Continue) {
-		job := r.record.get(s.source.path).job
+		job := r.manifest.get(s.source.path).job
 		byJob[job] = append(byJob[job], s)
 	}
 	return byJob
 }
 
-// collectContinued takes the results of the steps with the action Continue from their jobs.
-func (r *pass) collectContinued(ctx context.Context, steps []*Step) error {
+// collectContinued waits for the jobs of the steps with the action Continue, and collects their results.
+func (r *syncRun) collectContinued(ctx context.Context, steps []*Step) error {
 	byJob := r.continuedByJob(steps)
 	for _, job := range slices.Sorted(maps.Keys(byJob)) {
 		if err := r.collect(ctx, job, byJob[job], r.line.watch); err != nil {
@@ -211,12 +213,12 @@ func (r *pass) collectContinued(ctx context.Context, steps []*Step) error {
 	return nil
 }
 
-// noteSteps records the decisions that need no job.
-func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
-	defer r.scanner.lookOnce()()
-	left := r.readAhead
+// recordSteps applies the steps that need no job to the manifest: Keep and Adopt become done, and Refuse is reported as a failure. It does not save.
+func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
+	defer r.scanner.beginScan()()
+	left := r.hashBudget
 	for _, s := range (&Plan{Steps: steps}).With(Keep, Adopt, Refuse) {
-		e := r.record.get(s.source.path)
+		e := r.manifest.get(s.source.path)
 		switch s.Action {
 		case Refuse:
 			if ctx.Err() == nil { // Ctrl-C must not wait for a million of them
@@ -229,73 +231,77 @@ func (r *pass) noteSteps(ctx context.Context, p *Plan, steps []*Step) {
 			}
 			r.adopt(ctx, &e, s, &left)
 		default:
-			r.confirm(&e, s, &p.line)
+			r.refreshEntry(&e, s, &p.line)
 		}
-		r.record.dropEarlier(e.path)
+		r.manifest.dropUndoEntry(e.path)
 		e.state = stateDone
-		e.work = s.workIn(p.line.Work)
+		e.work = s.workKey(p.line.Work)
 		e.job = ""
 		e.note = s.verdict.String()
-		r.record.put(e)
+		r.manifest.put(e)
 	}
 }
 
-// noteWork lets a later run know the work of this one under other names of its folders.
-func (r *pass) noteWork(line *Line) {
-	e := entry{content: content{path: line.Work}, state: stateWork, note: line.Unnamed}
-	if old := r.record.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
-		r.record.put(e)
+// recordWorkAlias stores Line.Unnamed for Line.Work in the manifest, so that a later run recognises the same work after its folders were renamed.
+func (r *syncRun) recordWorkAlias(line *Line) {
+	e := entry{snapshot: snapshot{path: line.Work}, state: stateWork, note: line.Unnamed}
+	if old := r.manifest.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
+		r.manifest.put(e)
 	}
 }
 
-// failOnce reports a failure that needs no job to be found. A scheduled run does so again only if the reason or the circumstances are new.
-func (r *pass) failOnce(e entry, why, circumstances string) {
+// failOnce reports a failure of e that no task has caused, and stores a digest of why and circumstances. Unless RetryFailed is set, a failure with
+// the same digest is not reported again, so a schedule alerts only once.
+func (r *syncRun) failOnce(e entry, why, circumstances string) {
 	note := Digest(why + circumstances)
 	if e.note == note && !r.cfg.RetryFailed {
 		return
 	}
 	r.failed[e.path] = why
 	e.note = note
-	r.record.put(e)
+	r.manifest.put(e)
 }
 
-// adopt makes the files that a step has found the results of an entry.
-func (r *pass) adopt(ctx context.Context, e *entry, s *Step, left *readAhead) {
-	e.content = s.source
-	e.answer = nil
+// adopt records in e the existing files at a step's result paths as its results. It computes checksums as far as the budget left allows.
+func (r *syncRun) adopt(ctx context.Context, e *entry, s *Step, left *hashBudget) {
+	e.snapshot = s.source
+	e.output = nil
 	if e.sum == "" {
-		e.sum = r.scanner.sumAhead(ctx, s, left)
+		e.sum = r.scanner.sumWithinBudget(ctx, s, left)
 	}
-	e.results = task.Map(s.results, func(there found) content {
+	e.results = task.Map(s.results, func(there destination) snapshot {
 		if there.Modified != 0 { // see wasAdopted
 			there.sum = left.sumOf(ctx, r.paths.abs(there.path), there.Size)
 		}
-		return r.scanner.mark(there.content)
+		return r.scanner.tagResult(there.snapshot)
 	})
 	s.results = nil // a whole library may be adopted at once
 }
 
-// confirm gives an entry the present stamp of a source whose results are up to date.
-func (r *pass) confirm(e *entry, s *Step, line *Line) {
-	if !r.owners.hasPassed(line, s.Item, s.source.sum) {
+// refreshEntry gives e the current stamp of a source whose results are up to date. If the source is itself the result of this work in place, it also
+// records it as such.
+func (r *syncRun) refreshEntry(e *entry, s *Step, line *Line) {
+	if !r.owners.wasApplied(line, s.Item, s.source.sum) {
 		e.Stamp = s.source.Stamp
 		return
 	}
-	e.content = s.source
-	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c content) bool { return c.path == e.path || r.scanner.isGone(c.path) })
-	e.results = append(e.results, e.content)
-	e.passed, e.stopped = sortedSet(r.owners.passed[e.sum]), ""
+	e.snapshot = s.source
+	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c snapshot) bool { return c.path == e.path || r.scanner.isGone(c.path) })
+	e.results = append(e.results, e.snapshot)
+	e.appliedWork, e.stopped = sortedSet(r.owners.appliedWork[e.sum]), ""
 }
 
+// sortedSet returns the union of lists, sorted and without duplicates.
 func sortedSet(lists ...[]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// stillReady returns the steps whose sources have not changed since the plan, which may be hours old.
+// stillReady checks the sources of steps again, because the plan may be hours old. It changes the action of those that have changed or cannot be
+// sent, and returns the steps that still start.
 func (sc *scanner) stillReady(steps []*Step) []*Step {
-	defer sc.lookOnce()()
+	defer sc.beginScan()()
 	for _, s := range steps {
-		sc.checkAgain(s)
+		sc.recheckSource(s)
 		sc.checkSendable(s)
 	}
 	return (&Plan{Steps: steps}).With(Start)
@@ -303,8 +309,8 @@ func (sc *scanner) stillReady(steps []*Step) []*Step {
 
 func namesOf(steps []*Step) []string { return task.Map(steps, func(s *Step) string { return s.Name }) }
 
-// startAll runs some steps in one job, or in several if their sources are too large for one.
-func (r *pass) startAll(ctx context.Context, steps []*Step) error {
+// runSteps runs the steps that are still ready, and collects their results. It uses several jobs in sequence if the sources exceed Runner.MaxBytes.
+func (r *syncRun) runSteps(ctx context.Context, steps []*Step) error {
 	steps = r.readyAmong(steps)
 	if len(steps) == 0 {
 		return nil
@@ -315,7 +321,7 @@ func (r *pass) startAll(ctx context.Context, steps []*Step) error {
 		for ; n < len(steps) && steps[n].source.Size <= left; n++ {
 			left -= steps[n].source.Size
 		}
-		if err := r.start(ctx, steps[:n]); err != nil {
+		if err := r.runJob(ctx, steps[:n]); err != nil {
 			return err
 		}
 		steps = r.readyAmong(steps[n:])
@@ -323,8 +329,8 @@ func (r *pass) startAll(ctx context.Context, steps []*Step) error {
 	return nil
 }
 
-// readyAmong returns the steps whose sources have not changed since the plan. It records the refused steps as failed.
-func (r *pass) readyAmong(steps []*Step) []*Step {
+// readyAmong returns the steps that still start after stillReady has checked their sources again. It reports the refused steps as failed.
+func (r *syncRun) readyAmong(steps []*Step) []*Step {
 	ready := r.scanner.stillReady(steps)
 	for _, s := range steps {
 		if s.Action == Refuse {
@@ -334,29 +340,29 @@ func (r *pass) readyAmong(steps []*Step) []*Step {
 	return ready
 }
 
-// start runs one job.
-func (r *pass) start(ctx context.Context, steps []*Step) error {
-	left, endLook := r.readAhead, r.scanner.lookOnce()
-	sent := task.Map(steps, func(s *Step) entry { return r.toSend(ctx, s, &left) })
+// runJob submits one job for steps, saves in the manifest that their entries await it, and collects its results.
+func (r *syncRun) runJob(ctx context.Context, steps []*Step) error {
+	left, endLook := r.hashBudget, r.scanner.beginScan()
+	sent := task.Map(steps, func(s *Step) entry { return r.sentEntry(ctx, s, &left) })
 	endLook()
 	watch := newWatch(r.line.Watched) // before Submit reads them
 	job, work, err := r.runner.Submit(ctx, namesOf(steps))
 	if err != nil {
-		return r.startRest(ctx, steps, err)
+		return r.resubmitUnchanged(ctx, steps, err)
 	}
 	r.hasOtherWork = r.hasOtherWork || work != r.line.Work
 	canUndo := r.line.canUndo(r.written)
 	for shard, e := range sent {
-		e.work, e.job = steps[shard].workIn(work), job
+		e.work, e.job = steps[shard].workKey(work), job
 		if r.cfg.HasRows {
 			e.shard, e.note = shard, watch.note
 		}
 		if canUndo {
-			r.record.keepEarlier(&e)
+			r.manifest.saveUndoEntry(&e)
 		}
-		r.record.put(e)
+		r.manifest.put(e)
 		delete(r.failed, e.path)
-		delete(r.record.reopened, e.path)
+		delete(r.manifest.reopened, e.path)
 	}
 	if err := r.store.save(); err != nil {
 		r.runner.Cancel(ctx, job) // no run would know that it awaits these results
@@ -364,13 +370,14 @@ func (r *pass) start(ctx context.Context, steps []*Step) error {
 	}
 	err = r.collect(ctx, job, steps, watch)
 	if err == nil && r.cfg.HasRows {
-		r.written.noteAfterJobs(ctx, r.readAhead)
+		r.written.noteAfterJobs(ctx, r.hashBudget)
 	}
 	return err
 }
 
-// startRest tries a job again without the sources that have changed during its upload. If none has, it returns the error of the submit.
-func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
+// resubmitUnchanged handles the failed submit of steps by running a job without the sources that have changed during the upload. If none has changed,
+// it returns err, the error of the submit.
+func (r *syncRun) resubmitUnchanged(ctx context.Context, steps []*Step, err error) error {
 	rest := r.readyAmong(steps)
 	switch {
 	case len(rest) == len(steps) || ctx.Err() != nil:
@@ -378,13 +385,14 @@ func (r *pass) startRest(ctx context.Context, steps []*Step, err error) error {
 	case len(rest) == 0:
 		return nil
 	}
-	return r.start(ctx, rest)
+	return r.runJob(ctx, rest)
 }
 
-// toSend returns the entry of a step whose job is about to start. Its checksum tells later whether a source that was touched has changed.
-func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
-	e := r.record.get(s.source.path)
-	sum := r.scanner.sumAhead(ctx, s, left)
+// sentEntry returns the new entry, in stateSent, for a step whose job is about to be submitted. It hashes the source if the budget left allows or the
+// work may be in place, so that a mere touch can later be told from an edit.
+func (r *syncRun) sentEntry(ctx context.Context, s *Step, left *hashBudget) entry {
+	e := r.manifest.get(s.source.path)
+	sum := r.scanner.sumWithinBudget(ctx, s, left)
 	hasUnknownResults := len(s.results) == 0 && s.Row == nil // a wildcard does not tell which files come back
 	mayBeInPlace := s.inPlace() || r.cfg.Force && hasUnknownResults
 	switch {
@@ -397,29 +405,31 @@ func (r *pass) toSend(ctx context.Context, s *Step, left *readAhead) entry {
 		sum = e.sum // Expect checks it
 	}
 	if e.state == stateDone && e.stopped == "" {
-		e.former = asHistory(e.former)
+		e.oldResults = asHistory(e.oldResults)
 	}
-	_, inPlace := e.inPlace()
-	mayDiffer := e.stopped != "" || slices.ContainsFunc(e.results, content.wasAdopted) // from what the task will make
+	_, inPlace := e.inPlaceResult()
+	mayDiffer := e.stopped != "" || slices.ContainsFunc(e.results, snapshot.wasAdopted) // from what the task will make
 	if inPlace || sum != e.sum || mayDiffer {
 		e.forgetContent()
 	}
-	e.content = content{path: e.path, Stamp: s.source.Stamp, sum: sum}
+	e.snapshot = snapshot{path: e.path, Stamp: s.source.Stamp, sum: sum}
 	e.state = stateSent
 	e.last = attempt{}
-	e.answer = nil
-	e.note = outlasting(e.note)
-	e.passed, e.stopped = nil, ""
-	if passed := r.owners.passed[sum]; len(passed) > 0 { // this must outlast a job that fails
-		e.former, e.results = e.made(), []content{e.content}
-		e.passed = sortedSet(passed)
+	e.output = nil
+	e.note = noteForRerun(e.note)
+	e.appliedWork, e.stopped = nil, ""
+	if passed := r.owners.appliedWork[sum]; len(passed) > 0 { // this must outlast a job that fails
+		e.oldResults, e.results = e.allResults(), []snapshot{e.snapshot}
+		e.appliedWork = sortedSet(passed)
 	}
 	return e
 }
 
-func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w watch) error {
+// collect passes a job's results to a new Delivery until the job has ended, and saves the manifest. A full disk is an error, which stops further
+// jobs.
+func (r *syncRun) collect(ctx context.Context, job task.JobID, steps []*Step, w watch) error {
 	r.jobs++
-	r.noteJob(ctx, job, r.record.get(steps[0].source.path).work)
+	r.noteJob(ctx, job, r.manifest.get(steps[0].source.path).work)
 	d := newDelivery(r, steps, w)
 	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
 		d.interrupt()
@@ -429,12 +439,13 @@ func (r *pass) collect(ctx context.Context, job task.JobID, steps []*Step, w wat
 	saveErr := d.save()
 	if full != nil { // further jobs would fill the disks of the cluster too
 		detail := "the disk of " + task.ShowFile(r.cfg.Dir) + " is full. The cluster keeps the results that are ready."
-		return &exit.Error{Code: exit.Bad, Detail: detail, Hint: r.roomHint()}
+		return &exit.Error{Code: exit.Bad, Detail: detail, Hint: r.diskFullHint()}
 	}
 	return saveErr
 }
 
-func (r *pass) roomHint() string {
+// diskFullHint returns the hint for a full disk, with the size of .lanjobs-replaced if that has files.
+func (r *syncRun) diskFullHint() string {
 	hint := "Make room, and run the command again: it fetches them, and does the rest."
 	if kept := r.replaced.Count(); kept.Files > 0 {
 		hint += fmt.Sprintf(" %s has %s.", task.ShowFile(r.replaced.Path()), kept)

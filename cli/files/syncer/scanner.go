@@ -8,17 +8,20 @@ import (
 	"lanjobs/task"
 )
 
-// scanner tells what sources and results are like now. It lets a row stand for a file (rows.go), and avoids a second look at large
-// sources and at long lists of files (seen.go). It writes nothing.
+// scanner stats and hashes sources and results. It lets a row stand for a file (rows.go), and caches large sources and long lists of files
+// (scancache.go). It writes nothing.
 type scanner struct {
-	paths   *locator
-	rows    map[string]*Row  // by their paths in the record; nil until it is needed
-	sources map[string]*file // the results of sourceAt
-	seen    seen
+	paths   *pathResolver
+	rows    map[string]*Row  // by their manifest paths; nil until it is needed
+	sources map[string]*file // the cache of sourceAt
+	cache   scanCache
 }
 
-func newScanner(paths *locator) *scanner { return &scanner{paths: paths, sources: map[string]*file{}} }
+func newScanner(paths *pathResolver) *scanner {
+	return &scanner{paths: paths, sources: map[string]*file{}}
+}
 
+// fileAt stats the file at a manifest path, or the files of the row with that path. The result is never nil, even with an error.
 func (sc *scanner) fileAt(path string) (*file, error) {
 	if row := sc.rows[path]; row != nil {
 		sum := func(ctx context.Context) task.Sum { return sc.sumOfRow(ctx, path, row) }
@@ -32,8 +35,7 @@ func (sc *scanner) fileAt(path string) (*file, error) {
 // smallFile is the size up to which reading a file takes hardly longer than looking at its date.
 const smallFile = 1 << 20
 
-// sourceAt returns the file at the path of a source, which may be a long video. A run reads a large one again only if its stamp has
-// changed.
+// sourceAt is fileAt with a cache for large files, such as videos, so that their checksums are computed again only when their stamps change.
 func (sc *scanner) sourceAt(path string) (*file, error) {
 	now, err := sc.fileAt(path)
 	if err != nil || now.Size <= smallFile {
@@ -46,9 +48,10 @@ func (sc *scanner) sourceAt(path string) (*file, error) {
 	return now, nil
 }
 
-// forgetSources makes sourceAt read each source again.
-func (sc *scanner) forgetSources() { clear(sc.sources) }
+// clearSourceCache empties the cache of sourceAt, so that large sources are hashed again.
+func (sc *scanner) clearSourceCache() { clear(sc.sources) }
 
+// isGone reports whether neither a file nor an indexed row exists at a manifest path. Other errors of stat do not count as gone.
 func (sc *scanner) isGone(path string) bool {
 	if sc.rows[path] != nil {
 		return false
@@ -57,18 +60,20 @@ func (sc *scanner) isGone(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// mark sets Touched of a result to a number that any change alters, or to 0 if it is missing. While that stays, it needs no closer look.
-// A result without a checksum also gets its present date, so that a later run sees whether it was copied together with its source.
-func (sc *scanner) mark(r content) content {
+// tagResult stats a result, and returns r with a new change tag (see withChangeTag), or with the tag 0 if the stat fails. While the tag stays the
+// same, later runs need not read the file.
+func (sc *scanner) tagResult(r snapshot) snapshot {
 	stamp, err := StampOf(sc.paths.abs(r.path))
 	if err != nil {
 		r.Touched = 0
 		return r
 	}
-	return r.marked(stamp)
+	return r.withChangeTag(stamp)
 }
 
-func (c content) marked(now Stamp) content {
+// withChangeTag returns c with Touched set to a change tag: a number that changes with the size, mtime or ctime in now. A snapshot without a checksum
+// also gets the mtime if its size matches, so that a later run sees whether it was copied together with its source.
+func (c snapshot) withChangeTag(now Stamp) snapshot {
 	c.Touched = now.Touched + now.Modified + now.Size
 	if c.sum == "" && c.Size == now.Size {
 		c.Modified = now.Modified
@@ -76,7 +81,7 @@ func (c content) marked(now Stamp) content {
 	return c
 }
 
-// isAsSent reports whether a source is what its job got, or has been replaced by its own result.
+// isAsSent reports whether an entry's source is unchanged since its job was submitted, or has been replaced by its own in-place result.
 func (sc *scanner) isAsSent(ctx context.Context, e *entry) bool {
 	source, err := sc.sourceAt(e.path)
 	switch {
@@ -87,11 +92,11 @@ func (sc *scanner) isAsSent(ctx context.Context, e *entry) bool {
 	case e.sum == "" || source.Size != e.Size || source.checksum(ctx) == "":
 		return source.Same(e.Stamp)
 	}
-	return source.has(ctx, e.content)
+	return source.matches(ctx, e.snapshot)
 }
 
-// sumAhead returns the checksum of a step's source, or "" if that is larger than what may still be read ahead.
-func (sc *scanner) sumAhead(ctx context.Context, s *Step, left *readAhead) task.Sum {
+// sumWithinBudget charges a step's source to the budget left and returns its checksum. It returns "" if the budget does not cover the source.
+func (sc *scanner) sumWithinBudget(ctx context.Context, s *Step, left *hashBudget) task.Sum {
 	if s.hasFiles() && !left.spend(s.source.Size) {
 		return ""
 	}

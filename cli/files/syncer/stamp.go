@@ -9,24 +9,24 @@ import (
 	"lanjobs/task"
 )
 
-// dateStep is the coarsest step in which file systems store dates, that of FAT.
-const dateStep = 2 * time.Second
+// coarsestMtimeStep is the coarsest resolution with which a file system stores mtimes, that of FAT.
+const coarsestMtimeStep = 2 * time.Second
 
-// Stamp is what the system says about a file without reading it.
+// Stamp is the size, mtime and ctime of a file, from stat.
 type Stamp struct {
 	Size     int64
 	Modified int64 // nanoseconds since 1970
-	// Touched is the time of the last change of any kind, which no program can set back. It is 0 on Windows. chmod, a new link or an
-	// attribute changes it too, so it is only a reason to compare the content.
+	// Touched is the ctime, which no program can set back. It is 0 on Windows. chmod, a new link or an attribute changes it too, so it is only a
+	// reason to compare the content. In a recorded result it is a change tag instead (snapshot.withChangeTag).
 	Touched int64
 }
 
-// Same reports whether size and date are equal.
+// Same reports whether size and mtime are equal. It ignores the ctime.
 func (s Stamp) Same(other Stamp) bool { return s.Size == other.Size && s.Modified == other.Modified }
 
-// dateStep returns the coarsest step to which a disk may have rounded the date.
-func (s Stamp) dateStep() time.Duration {
-	for _, step := range []time.Duration{dateStep, time.Second, 10 * time.Millisecond, time.Microsecond, 100} {
+// mtimeStep returns the coarsest resolution to which a file system may have rounded this mtime.
+func (s Stamp) mtimeStep() time.Duration {
+	for _, step := range []time.Duration{coarsestMtimeStep, time.Second, 10 * time.Millisecond, time.Microsecond, 100} {
 		if s.Modified%int64(step) == 0 {
 			return step
 		}
@@ -34,8 +34,9 @@ func (s Stamp) dateStep() time.Duration {
 	return time.Nanosecond
 }
 
-// notBefore reports whether a result is as new as its source. Its disk may have rounded down a date that it took from the source.
-func (s Stamp) notBefore(source Stamp) bool { return s.Modified+int64(s.dateStep()) > source.Modified }
+// notBefore reports whether s, the stamp of a result, is at least as new as source. It allows for a disk that has rounded down an mtime copied from
+// the source.
+func (s Stamp) notBefore(source Stamp) bool { return s.Modified+int64(s.mtimeStep()) > source.Modified }
 
 // SumOf returns the checksum of a file, or "" if it cannot be read.
 func SumOf(ctx context.Context, path string) task.Sum {
@@ -54,9 +55,10 @@ func SumOf(ctx context.Context, path string) task.Sum {
 	return sum
 }
 
+// hasSum reads the file at path, and reports whether it has the checksum sum. An empty sum never matches.
 func hasSum(ctx context.Context, path string, sum task.Sum) bool {
 	return sum != "" && SumOf(ctx, path) == sum
 }
 
-// Digest returns a short name for a text.
+// Digest returns a hash of text, 16 characters long. Digests are stored on disk, so the function must never change.
 func Digest(text string) string { return string(filestore.SumOfText(text)[:16]) }

@@ -105,7 +105,7 @@ func TestEmptyResultOfAStoppedTaskShowsNoMarker(t *testing.T) {
 	w.wantRun(Summary{Doubtful: 4, Made: 1, MadeInDoubt: 1, Jobs: 1})
 }
 
-func TestAnswerOfAStoppedRowIsInDoubt(t *testing.T) {
+func TestOutputOfAStoppedRowIsInDoubt(t *testing.T) {
 	s := newSweep(t, 0)
 	s.cfg.RetryFailed, s.stop = true, task.StopDrain
 	s.wantRuns(1, "a")

@@ -15,51 +15,53 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// store is what a line keeps in RecordDir: its record, the answers of its rows (answers.go), and the locks on both.
+// store is the on-disk state of one `run --sync` command: its manifest, the cached output of each row, and their lock files.
 type store struct {
-	cfg          *Config
-	record       *record // nil before read
-	packs        *packs
-	formerRecord string // the path of the record of Config.FormerKey, or ""
-	unlocks      []func()
+	cfg            *Config
+	manifest       *manifest // nil until read is called
+	packs          *packs
+	formerManifest string // the path of the manifest of Config.FormerKey, or ""
+	unlocks        []func()
 }
 
 func newStore(cfg *Config) *store {
-	st := &store{cfg: cfg, packs: newPacks(recordBase(cfg.Dir, cfg.Key) + recordSuffix)}
+	st := &store{cfg: cfg, packs: newPacks(manifestBase(cfg.Dir, cfg.Key) + manifestSuffix)}
 	if cfg.FormerKey != "" && cfg.FormerKey != cfg.Key {
-		st.formerRecord = recordBase(cfg.Dir, cfg.FormerKey) + recordSuffix
+		st.formerManifest = manifestBase(cfg.Dir, cfg.FormerKey) + manifestSuffix
 	}
 	return st
 }
 
-// RecordDir is the folder beside the results that has one record for each line.
-const RecordDir = ".lanjobs-sync"
+// ManifestDir is the folder beside the results that holds one manifest for each command line.
+const ManifestDir = ".lanjobs-sync"
 
-const recordSuffix = ".record"
+const manifestSuffix = ".record"
 
-func recordBase(dir, key string) string { return filepath.Join(dir, RecordDir, Digest(key)) }
+// manifestBase returns the path, without a suffix, of the manifest and the lock file for a Config.Key in the result folder dir.
+func manifestBase(dir, key string) string { return filepath.Join(dir, ManifestDir, Digest(key)) }
 
-// HasRecord reports whether a line with this key has written results into a folder.
-func HasRecord(dir, key string) bool {
-	_, err := os.Stat(recordBase(dir, key) + recordSuffix)
+// HasManifest reports whether the result folder dir has a manifest for a Config.Key, so that this command line has run there before.
+func HasManifest(dir, key string) bool {
+	_, err := os.Stat(manifestBase(dir, key) + manifestSuffix)
 	return err == nil
 }
 
-// lockAll waits until no other run uses the record of the line, or its former one.
+// lockAll locks the manifests of Config.Key and Config.FormerKey. It waits while another run holds either lock.
 func (st *store) lockAll(ctx context.Context) error {
 	keys := []string{st.cfg.Key}
-	if st.formerRecord != "" {
+	if st.formerManifest != "" {
 		keys = append(keys, st.cfg.FormerKey)
 	}
 	slices.Sort(keys) // or two runs could each wait for the other's lock
 	for _, key := range keys {
-		if err := st.lock(ctx, recordBase(st.cfg.Dir, key)+".lock"); err != nil {
+		if err := st.lock(ctx, manifestBase(st.cfg.Dir, key)+".lock"); err != nil {
 			return fmt.Errorf("cannot keep the record of --sync in %s: %w", st.cfg.Dir, err)
 		}
 	}
 	return nil
 }
 
+// lock takes the lock file at path, and polls until the lock is free or ctx ends. It takes no lock in a dry run, or on a disk without locks.
 func (st *store) lock(ctx context.Context, path string) error {
 	if st.cfg.DryRun {
 		return nil
@@ -89,24 +91,24 @@ func (st *store) lock(ctx context.Context, path string) error {
 	}
 }
 
-// read reads the record, and says so if it is damaged.
+// read loads the manifest, and prints a note if the file is damaged.
 func (st *store) read() (err error) {
-	st.record, err = readRecord(recordBase(st.cfg.Dir, st.cfg.Key) + recordSuffix)
+	st.manifest, err = readManifest(manifestBase(st.cfg.Dir, st.cfg.Key) + manifestSuffix)
 	if err != nil {
 		return err
 	}
 	fate := "Results that it no longer lists count as done if they are newer than their sources."
 	if st.cfg.HasRows {
-		st.record.version = rowsVersion
+		st.manifest.version = rowsVersion
 		fate = "Output that it no longer lists is made again."
 	}
-	if st.record.damaged > 0 {
-		st.cfg.Say("lanjobs: note: %s is damaged. %s", st.record.path, fate)
+	if st.manifest.damaged > 0 {
+		st.cfg.Say("lanjobs: note: %s is damaged. %s", st.manifest.path, fate)
 	}
 	return nil
 }
 
-// save makes the answers survive a power cut, and then the record that refers to them.
+// save fsyncs the cached output, and then saves the manifest that refers to it. It does nothing in a dry run.
 func (st *store) save() error {
 	if st.cfg.DryRun {
 		return nil
@@ -114,39 +116,41 @@ func (st *store) save() error {
 	if err := st.packs.sync(); err != nil {
 		return fmt.Errorf("cannot write the record of --sync: %w", err)
 	}
-	return st.record.save()
+	return st.manifest.save()
 }
 
+// close closes the pack files and releases the locks. It does not save the manifest.
 func (st *store) close() {
-	st.packs.stopReading()
-	_ = st.packs.stopWriting() // the record has no answer that was not synced
+	st.packs.closeReaders()
+	_ = st.packs.closeWriter() // the manifest refers to no output that was not synced
 	for _, unlock := range st.unlocks {
 		unlock()
 	}
 	st.unlocks = nil
 }
 
-// otherRecords reads the records of the folder's other lines.
-func (st *store) otherRecords() (others []*record) {
-	dir := filepath.Dir(st.record.path)
-	list, _ := os.ReadDir(dir) // without a record, a file counts as the user's, which is safe
+// otherManifests reads the manifests of the other command lines that write into the folder, and skips unreadable ones.
+func (st *store) otherManifests() (others []*manifest) {
+	dir := filepath.Dir(st.manifest.path)
+	list, _ := os.ReadDir(dir) // without a manifest, a file counts as the user's, which is safe
 	for _, file := range list {
 		path := filepath.Join(dir, file.Name())
-		if path == st.record.path || !strings.HasSuffix(path, recordSuffix) {
+		if path == st.manifest.path || !strings.HasSuffix(path, manifestSuffix) {
 			continue
 		}
-		if other, err := readRecord(path); err == nil {
+		if other, err := readManifest(path); err == nil {
 			others = append(others, other)
 		}
 	}
 	return others
 }
 
-func (st *store) mayHaveOtherRecords() bool {
-	dir := filepath.Dir(st.record.path)
+// mayHaveOtherManifests reports whether the folder has a manifest besides this command line's current and former one, or cannot be listed.
+func (st *store) mayHaveOtherManifests() bool {
+	dir := filepath.Dir(st.manifest.path)
 	list, err := os.ReadDir(dir)
 	return err != nil || slices.ContainsFunc(list, func(file os.DirEntry) bool {
 		path := filepath.Join(dir, file.Name())
-		return strings.HasSuffix(path, recordSuffix) && path != st.record.path && path != st.formerRecord
+		return strings.HasSuffix(path, manifestSuffix) && path != st.manifest.path && path != st.formerManifest
 	})
 }

@@ -11,15 +11,15 @@ import (
 
 // Summary counts the files of a folder after a run.
 type Summary struct {
-	Done        int // up to date
-	Doubtful    int // their results may not be whole; see Plan.Doubts
-	Made        int // those of Done and Doubtful whose results this run has delivered
-	MadeInDoubt int // those of Made that are Doubtful
-	Waiting     int // left for a later run
-	Failed      int
-	NewlyFailed int // those of Failed that this run has reported
-	Jobs        int // started or continued
-	Unanswered  int // the rows for which Line.Printer has got no answer
+	Done          int // up to date
+	Doubtful      int // their results may not be whole; see Plan.Doubts
+	Made          int // those of Done and Doubtful whose results this run has delivered
+	MadeInDoubt   int // those of Made that are Doubtful
+	Waiting       int // left for a later run
+	Failed        int
+	NewlyFailed   int // those of Failed that this run has reported
+	Jobs          int // started or continued
+	WithoutOutput int // the rows for which Line.Printer has got no output
 
 	// IsMixed means that the inputs of all items have changed during the run, so that its results may come from different ones.
 	IsMixed bool
@@ -40,14 +40,14 @@ type Failure struct {
 // Idle reports whether the run had nothing to do and nothing to report.
 func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
 
-// shownFiles is how many files of each kind a run names.
+// shownFiles is how many files of each kind a run lists by name.
 const shownFiles = 20
 
-// namedAtTerminal is how many of them a terminal gets.
+// namedAtTerminal is how many files of each kind a run lists on a terminal.
 const namedAtTerminal = 3
 
-// weigh adds up the sizes of what a run has made, and finds the items that have grown.
-func (r *pass) weigh(p *Plan, sum *Summary) {
+// addSizes adds the sizes of the sources and results that this run has made to sum, and lists in p.Grown the items whose results are larger.
+func (r *syncRun) addSizes(p *Plan, sum *Summary) {
 	if len(r.made) == 0 {
 		return
 	}
@@ -56,7 +56,7 @@ func (r *pass) weigh(p *Plan, sum *Summary) {
 		if !r.made[path] {
 			continue
 		}
-		e := r.record.get(path)
+		e := r.manifest.get(path)
 		var size int64
 		for _, result := range e.results {
 			size += result.Size
@@ -69,14 +69,15 @@ func (r *pass) weigh(p *Plan, sum *Summary) {
 	}
 }
 
-// report counts the items, and names those that are not done.
-func (r *pass) report(p *Plan) Summary {
+// report returns the run's Summary, fills the fields of p that are set after Run, and prints the warnings and the items that have failed, wait or are
+// left out.
+func (r *syncRun) report(p *Plan) Summary {
 	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.replaced.Count()}
-	sum.Unanswered = r.printer.missing
+	sum.WithoutOutput = r.printer.missing
 	sum.IsMixed, sum.IsOfEarlierRun = r.hasOtherWork, r.isOfEarlierRun
 	p.Changed = sortedSet(r.changed, namesOfFiles(p.line.withoutRewritten(p.line.watch.changed())))
 	p.Kept = r.kept
-	r.weigh(p, &sum)
+	r.addSizes(p, &sum)
 	named := map[string]int{}
 	name := func(s *Step, verb, why string, atTerminal int) {
 		named[verb]++
@@ -101,7 +102,7 @@ func (r *pass) report(p *Plan) Summary {
 			sum.NewlyFailed++
 			p.Failures = append(p.Failures, Failure{Item: s.Item, Why: why})
 			name(s, "failed", why, 0) // a terminal gets p.Failures
-		case s.Action == Wait && s.wasDisturbed:
+		case s.Action == Wait && s.changedInJob:
 			sum.Waiting++
 			disturbed = append(disturbed, s)
 		case s.Action == Wait:
@@ -120,14 +121,15 @@ func (r *pass) report(p *Plan) Summary {
 			sum.Waiting++
 		}
 	}
-	r.warnOfDisturbed(disturbed)
+	r.warnOfChangedSources(disturbed)
 	r.warnOfUnannounced()
-	r.saySurplus()
+	r.reportObsolete()
 	return sum
 }
 
-// warnOfDisturbed names the items whose sources have changed during their job. They get one line, because cron mails it after each run.
-func (r *pass) warnOfDisturbed(steps []*Step) {
+// warnOfChangedSources prints one warning for all steps whose sources have changed during their job. It is a single line, because cron mails it after
+// each run.
+func (r *syncRun) warnOfChangedSources(steps []*Step) {
 	if len(steps) == 0 {
 		return
 	}
@@ -138,12 +140,12 @@ func (r *pass) warnOfDisturbed(steps []*Step) {
 	r.cfg.Warn("%s", text)
 }
 
-// showSome names the first few of some steps, and counts the others.
+// showSome formats the names of the first few steps, and the number of the others, for a message.
 func showSome(steps []*Step) string {
 	return wording.FirstFew(task.Map(steps, (*Step).Show), namedAtTerminal, ", ")
 }
 
-// showPaths names the first few of some paths in sorted order, and counts the others.
+// showPaths formats the first few paths in sorted order, and the number of the others, for a message.
 func showPaths(paths []string) string {
 	return wording.FirstFew(task.Map(sortedSet(paths), task.ShowFile), namedAtTerminal, ", ")
 }

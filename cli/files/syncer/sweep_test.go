@@ -65,7 +65,7 @@ func (s *sweep) sync() (Summary, error) {
 	defer f.Close()
 	f.writing = func() map[string]bool { return nil }
 	if s.large {
-		f.readAhead = 0
+		f.hashBudget = 0
 	}
 	line := Line{Work: s.workNow(), Watched: []File{{script, s.path(script)}}, Results: func(id string) ([]string, bool) {
 		s.searches++
@@ -109,8 +109,8 @@ func (s *sweep) Print(o Outcome) error {
 		s.t.Fatalf("row %d is printed after %q", o.Place, s.printed)
 	}
 	var text []byte
-	if o.Answer != nil {
-		text, _ = io.ReadAll(io.MultiReader(o.Answer.Stdout, o.Answer.Stderr))
+	if o.Output != nil {
+		text, _ = io.ReadAll(io.MultiReader(o.Output.Stdout, o.Output.Stderr))
 	}
 	s.printed = append(s.printed, string(text))
 	return nil
@@ -159,7 +159,7 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 		if fails {
 			out.IsFailure, out.Facts = true, []byte(failedFacts)
 		}
-		s.must(d.Answered(ctx, shard, out))
+		s.must(d.RecordOutput(ctx, shard, out))
 		d.Stopped(item, s.stop)
 	}
 	switch {
@@ -186,7 +186,7 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 func (s *sweep) tell(format string, args ...any) { s.cfg.Say("user: "+format, args...) }
 
 func (s *sweep) packs() []string {
-	paths, _ := filepath.Glob(s.path(RecordDir + "/*" + packSuffix))
+	paths, _ := filepath.Glob(s.path(ManifestDir + "/*" + packSuffix))
 	return paths
 }
 
@@ -260,7 +260,7 @@ func (s *sweep) troubledRun(check func(change func())) {
 		case n == 3:
 			return errors.New("Ctrl-C")
 		case n == 4:
-			cut, onDisk = errors.New("power cut"), contentsIn(s.path(RecordDir)+"/.")
+			cut, onDisk = errors.New("power cut"), contentsIn(s.path(ManifestDir)+"/.")
 		}
 		return cut
 	}
@@ -268,10 +268,10 @@ func (s *sweep) troubledRun(check func(change func())) {
 	s.tell("runs")
 	_, _ = s.sync()
 	if cut != nil { // nothing later has reached the disk
-		s.remove(RecordDir)
-		s.must(os.Mkdir(s.path(RecordDir), 0o777))
+		s.remove(ManifestDir)
+		s.must(os.Mkdir(s.path(ManifestDir), 0o777))
 		for name, text := range onDisk {
-			s.must(os.WriteFile(s.path(RecordDir+"/"+name), []byte(text), 0o666))
+			s.must(os.WriteFile(s.path(ManifestDir+"/"+name), []byte(text), 0o666))
 		}
 	}
 	s.between, s.quiet = func() error { return nil }, false

@@ -12,23 +12,25 @@ import (
 
 // A task reads some inputs from the folder, at a time that nobody knows. If such a file changes during the job, and changes back, its content
 // does not show which version a task has read. Its date does. So a result that arrives after that date has changed is delivered, but the
-// record has it as outdated. chmod does not count: a command may well begin with chmod +x.
+// manifest has it as outdated. chmod does not count: a command may well begin with chmod +x.
 //
 // A command may also name its own output, and write the same bytes into it at each run. So if a file other than its script gets a new date
 // with the same content in two jobs of a row, one after the other, the second one counts.
 
-// These are the works of entries whose tasks may have read other inputs than the line has. No line has them, so the items run again.
+// These are the values of entry.work for entries whose tasks may have read other inputs than the command line has. No command line has them, so the
+// items run again.
 const (
 	unknownWork   = "unknown"
 	rewrittenWork = "rewritten" // the command itself may have given a file its new date
 )
 
+// hasUnknownWork reports whether the entry's task may have read other inputs than recorded, so that the item must run again.
 func (e *entry) hasUnknownWork() bool { return e.work == unknownWork || e.work == rewrittenWork }
 
-// watchMark begins the note of a row whose job runs. The digest of the watched files follows.
-const watchMark = "@"
+// watchPrefix begins the note of a row whose job runs. The digest of the watched files follows.
+const watchPrefix = "@"
 
-// watch holds the sizes and dates of the files that all tasks read from the folder.
+// watch is a baseline for change detection: the sizes and mtimes of the files that all tasks read from the folder.
 type watch struct {
 	files  []File
 	stamps []Stamp
@@ -36,6 +38,7 @@ type watch struct {
 	note string
 }
 
+// newWatch stats files, and returns their sizes and mtimes as a baseline for detecting changes.
 func newWatch(files []File) watch {
 	stampOf := func(file File) Stamp {
 		stamp, _ := StampOf(file.Path) // a file that is gone has none
@@ -43,14 +46,15 @@ func newWatch(files []File) watch {
 	}
 	w := watch{files: files, stamps: task.Map(files, stampOf)}
 	if len(files) > 0 {
-		w.note = watchMark + Digest(fmt.Sprint(w.stamps))
+		w.note = watchPrefix + Digest(fmt.Sprint(w.stamps))
 	}
 	return w
 }
 
-// changed returns the files that have another size or date now.
+// changed stats the watched files again, and returns those with another size or mtime.
 func (w watch) changed() []File { return newWatch(w.files).changedSince(w) }
 
+// changedSince returns the files whose stamps differ between w and earlier, which must watch the same files.
 func (w watch) changedSince(earlier watch) (files []File) {
 	for i, file := range w.files {
 		if w.stamps[i] != earlier.stamps[i] {
@@ -60,15 +64,16 @@ func (w watch) changedSince(earlier watch) (files []File) {
 	return files
 }
 
-// wasDisturbed reports whether a watched file has changed since the job of an entry was submitted.
-func (l *Line) wasDisturbed(e *entry) bool {
-	return strings.HasPrefix(e.note, watchMark) && e.note != l.watch.note
+// watchedChangedSince reports whether a watched file has changed since the job of an entry was submitted.
+func (l *Line) watchedChangedSince(e *entry) bool {
+	return strings.HasPrefix(e.note, watchPrefix) && e.note != l.watch.note
 }
 
-// filesPerItem is how many watched files are looked at for each item that ends. With more files, one look covers several items.
+// filesPerItem is how many watched files are checked for each item that ends. With more files, one check covers several items.
 const filesPerItem = 16
 
-// noteEnded is called for each item that is done. Until the next look at the watched files, the record must not be saved.
+// noteEnded queues a finished step for confirmEnded, and calls that when enough steps have gathered to amortize the check of the watched files. The
+// manifest must not be saved while steps are queued.
 func (d *Delivery) noteEnded(s *Step) {
 	d.unconfirmed = append(d.unconfirmed, s)
 	if len(d.unconfirmed)*filesPerItem >= len(d.watch.files) {
@@ -76,32 +81,35 @@ func (d *Delivery) noteEnded(s *Step) {
 	}
 }
 
-// confirmEnded outdates the items that have ended since the last look, if a watched file has changed.
+// confirmEnded checks the watched files, and empties the queue of finished steps. It marks their items as outdated if their tasks may have read other
+// inputs, and otherwise drops their undo entries.
 func (d *Delivery) confirmEnded() {
 	if len(d.unconfirmed) == 0 {
 		return
 	}
-	if !d.isDisturbed {
-		d.lookAtWatched()
+	if !d.inputsChanged {
+		d.checkWatched()
 	}
 	for _, s := range d.unconfirmed {
 		switch {
-		case d.pass.line.RunsElsewhere:
+		case d.run.line.RunsElsewhere:
 			d.outdate(s, unknownWork)
-		case d.isDisturbed:
+		case d.inputsChanged:
 			d.outdate(s, unknownWork)
 			d.sayChanged()
 		case len(d.changed) > 0 && !s.wasRewritten:
 			d.outdate(s, rewrittenWork)
 			d.sayChanged()
-		case d.pass.made[s.source.path]:
-			d.pass.record.dropEarlier(s.source.path)
+		case d.run.made[s.source.path]:
+			d.run.manifest.dropUndoEntry(s.source.path)
 		}
 	}
 	d.unconfirmed = nil
 }
 
-func (d *Delivery) lookAtWatched() {
+// checkWatched stats the watched files. If any have changed, it renews the baseline, adds their names to d.changed, and sets d.inputsChanged unless
+// all were only rewritten with the same content.
+func (d *Delivery) checkWatched() {
 	now := newWatch(d.watch.files)
 	changed := now.changedSince(d.watch)
 	if len(changed) == 0 {
@@ -109,10 +117,11 @@ func (d *Delivery) lookAtWatched() {
 	}
 	d.watch = now
 	d.changed = sortedSet(d.changed, namesOfFiles(changed))
-	d.isDisturbed = len(d.pass.line.withoutRewritten(changed)) > 0
+	d.inputsChanged = len(d.run.line.withoutRewritten(changed)) > 0
 }
 
-// withoutRewritten removes the files that the command may have written again with the same content.
+// withoutRewritten filters out, in place, the files that the command may have rewritten with the same content: those that still have their checksum
+// in MayBeOutputs.
 func (l *Line) withoutRewritten(files []File) []File {
 	return slices.DeleteFunc(files, func(file File) bool { return hasSum(context.Background(), file.Path, l.MayBeOutputs[file.Name]) })
 }
@@ -121,42 +130,44 @@ func namesOfFiles(files []File) []string {
 	return task.Map(files, func(file File) string { return file.Name })
 }
 
-// sayChanged speaks once in a run, and at once, because the user may prefer to start afresh.
+// sayChanged warns that watched files have changed during the job. It does so once per run, and immediately, because the user may prefer to start
+// afresh.
 func (d *Delivery) sayChanged() {
 	const shown = 5
-	if len(d.pass.changed) > 0 {
+	if len(d.run.changed) > 0 {
 		return
 	}
-	d.pass.changed = d.changed
-	d.pass.cfg.Warn("lanjobs: note: %s changed during the job, so what ends from now on runs again next time. "+
+	d.run.changed = d.changed
+	d.run.cfg.Warn("lanjobs: note: %s changed during the job, so what ends from now on runs again next time. "+
 		"If the command writes that file, delete it, or name it with --results.",
 		wording.FirstFew(task.Map(d.changed, task.ShowFile), shown, ", "))
 }
 
-// outdate makes the next run repeat an item that is done.
+// outdate makes the next run repeat a finished item, by setting its entry's work to unknownWork or rewrittenWork.
 func (d *Delivery) outdate(s *Step, work string) {
-	e := d.pass.record.get(s.source.path)
+	e := d.run.manifest.get(s.source.path)
 	e.work = work
-	d.pass.record.put(e)
-	delete(d.pass.made, e.path)
+	d.run.manifest.put(e)
+	delete(d.run.made, e.path)
 }
 
-// SourcesAreCopies says that the job has got the files of its items before it began, so that their dates do not matter.
+// SourcesAreCopies tells the delivery that the job got copies of its items' files at the submit, so that later changes of their mtimes do not matter.
 func (d *Delivery) SourcesAreCopies() { d.hasCopies = true }
 
-// wasTouched reports whether the source of an entry has got another date during its job.
+// wasTouched reports whether an entry's source has got another size or mtime during its job. It returns false if the job had copies, or if the
+// delivery or the command itself may have written the file.
 func (d *Delivery) wasTouched(s *Step, e *entry) bool {
 	inPlace := d.expected[s.Name].hasSource
 	isOwnOutput := s.Row != nil && s.wasRewritten
 	if d.hasCopies || inPlace || isOwnOutput {
 		return false
 	}
-	now, err := d.pass.scanner.stampOf(s.Item)
+	now, err := d.run.scanner.stampOf(s.Item)
 	return err == nil && !now.Same(e.Stamp)
 }
 
-// save makes the record survive a power cut.
+// save confirms the finished steps against the watched files, and then saves the manifest and the output cache.
 func (d *Delivery) save() error {
 	d.confirmEnded()
-	return d.pass.store.save()
+	return d.run.store.save()
 }

@@ -129,11 +129,11 @@ func (w *world) apart() string {
 	return top
 }
 
-// contentsIn returns the text of each file in and below a folder, by its path there. It leaves out the records.
+// contentsIn returns the text of each file in and below a folder, by its path there. It leaves out the manifests.
 func contentsIn(dir string) map[string]string {
 	all := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && e.Name() == RecordDir {
+		if err == nil && e.Name() == ManifestDir {
 			return fs.SkipDir
 		}
 		if err == nil && e.Type().IsRegular() {
@@ -154,7 +154,7 @@ func (w *world) wantKept(want ...string) {
 	}
 }
 
-func (w *world) recordName() string { return RecordDir + "/" + Digest(w.cfg.Key) + recordSuffix }
+func (w *world) recordName() string { return ManifestDir + "/" + Digest(w.cfg.Key) + manifestSuffix }
 
 func (w *world) read(name string) string {
 	text, _ := os.ReadFile(w.path(name))
@@ -196,7 +196,7 @@ func (w *world) sync() (Summary, error) {
 		return Summary{}, err
 	}
 	if w.large {
-		f.readAhead = 0
+		f.hashBudget = 0
 	}
 	if !w.seesWriters {
 		f.writing = func() map[string]bool { return nil }

@@ -83,7 +83,7 @@ func (l *Library) list(c *command.Call) error {
 		if l.isOutput(dir) {
 			return true
 		}
-		converted := syncer.HasRecord(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
+		converted := syncer.HasManifest(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
 		if converted {
 			c.Report.LeftOut([]string{dir}, "lanjobs: left out, because it has converted videos: "+task.ShowFile(dir))
 		}

@@ -92,7 +92,7 @@ func TestResultOfAnotherCommandIsProcessedInPlace(t *testing.T) {
 	w.wantWarning()
 }
 
-// The record of an earlier release does not name the job of a failed file.
+// The manifest of an earlier release does not name the job of a failed file.
 func TestFailedFileThatAnUnknownJobHasReplacedIsKeptBeforeItsPass(t *testing.T) {
 	w := inPlaceWith(t, "bad")
 	w.wantRun(oneFailed)

@@ -52,7 +52,7 @@ func TestResultsThatAreNoLongerMadeMoveAway(t *testing.T) {
 	}
 }
 
-func TestMovedSurplusNeverExpires(t *testing.T) {
+func TestMovedObsoleteResultNeverExpires(t *testing.T) {
 	w := shrinkingWorld(t)
 	w.wantRun(oneMade)
 	w.cfg.KeepFor = new(time.Duration(0))
@@ -63,7 +63,7 @@ func TestMovedSurplusNeverExpires(t *testing.T) {
 	}
 }
 
-func TestSurplusThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
+func TestObsoleteResultThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
 	for name, change := range map[string]func(w *world){
 		"it was edited":     func(w *world) { w.write("a-2", "mine"); w.cfg.Force = true },
 		"nothing is kept":   func(w *world) { w.cfg.KeepFor = new(time.Duration(0)) },
@@ -84,7 +84,7 @@ func TestSurplusThatMayBeWantedStaysAndIsNamedOnce(t *testing.T) {
 	}
 }
 
-func TestSurplusOfAStoppedTaskStaysUntilAWholeRun(t *testing.T) {
+func TestObsoleteResultOfAStoppedTaskStaysUntilAWholeRun(t *testing.T) {
 	w := shrinkingWorld(t)
 	w.stop = task.StopDrain
 	w.wantRun(Summary{Doubtful: 1, Made: 1, MadeInDoubt: 1, Jobs: 1})
@@ -94,7 +94,7 @@ func TestSurplusOfAStoppedTaskStaysUntilAWholeRun(t *testing.T) {
 	w.wantFile("a-2", "")
 }
 
-func TestSurplusThatAnotherItemHasStays(t *testing.T) {
+func TestObsoleteResultThatAnotherItemHasStays(t *testing.T) {
 	w := newWorld(t, "%-1", "common")
 	w.unpredictable = true
 	w.write("a.src", "1")
@@ -107,7 +107,7 @@ func TestSurplusThatAnotherItemHasStays(t *testing.T) {
 	w.wantFile("common", "w(1)")
 }
 
-func TestAdoptedSurplusMovesOnlyIfAJobHasMadeIt(t *testing.T) {
+func TestAdoptedObsoleteResultMovesOnlyIfAJobHasMadeIt(t *testing.T) {
 	w := newWorld(t, "%-1", "%-2", "%-3")
 	w.write("a.src", "1")
 	w.write("a-1", "w(1)")

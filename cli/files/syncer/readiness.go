@@ -15,7 +15,8 @@ import (
 
 // This file holds back the items whose files cannot be read, or are still being written.
 
-// checkSendable changes the action if a job cannot have the item. One such file must not stop the others.
+// checkSendable changes a Start step to Refuse if its file name is invalid or an input is unreadable, and to Wait if another program has locked an
+// input. One such file must not fail the whole job.
 func (sc *scanner) checkSendable(s *Step) {
 	if s.Action != Start {
 		return
@@ -26,10 +27,10 @@ func (sc *scanner) checkSendable(s *Step) {
 			return
 		}
 	}
-	var first unopened
+	var first openFailure
 	for _, files := range s.Inputs() {
 		if first.err == nil {
-			first = sc.firstUnopened(files)
+			first = sc.firstOpenFailure(files)
 		}
 	}
 	subject := "it"
@@ -45,21 +46,22 @@ func (sc *scanner) checkSendable(s *Step) {
 	}
 }
 
-// unopened is a file that cannot be opened. The zero value stands for none.
-type unopened struct {
+// openFailure is a file that cannot be opened, with the error. The zero value means no failure.
+type openFailure struct {
 	File
 	err error
 }
 
-func (sc *scanner) firstUnopened(all []File) unopened {
-	seen := sc.seenOf(all)
-	return seen.listOpenErrors.get(idOf(all), func() unopened {
+// firstOpenFailure tries to open each file, and returns the first failure, or the zero value.
+func (sc *scanner) firstOpenFailure(all []File) openFailure {
+	cache := sc.cacheFor(all)
+	return cache.listOpenErrors.get(idOf(all), func() openFailure {
 		for _, file := range all {
-			if err := seen.openErrors.get(file.Path, func() error { return tryOpening(file.Path) }); err != nil {
-				return unopened{file, err}
+			if err := cache.openErrors.get(file.Path, func() error { return tryOpening(file.Path) }); err != nil {
+				return openFailure{file, err}
 			}
 		}
-		return unopened{}
+		return openFailure{}
 	})
 }
 
@@ -71,14 +73,15 @@ func tryOpening(path string) error {
 	return err
 }
 
-// settle lets the items wait that are being written. It watches them for one step of a coarse date, and does not ask how old they are: the
-// clock of a share may be wrong. Any later write then changes the stamp.
-func (pl *planner) settle(ctx context.Context) {
+// deferUnsettled sets Wait for the items whose files are still being written. It sleeps for one coarse mtime step, except in a dry run, and then
+// looks for changed stamps and open writers. Any later write then changes the stamp. It ignores the age of files, because a share's clock may be
+// wrong.
+func (pl *planner) deferUnsettled(ctx context.Context) {
 	steps := slices.DeleteFunc(pl.plan.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
-	if len(steps) == 0 || !pl.cfg.DryRun && !async.Sleep(ctx, pl.cfg.Clock, dateStep) {
+	if len(steps) == 0 || !pl.cfg.DryRun && !async.Sleep(ctx, pl.cfg.Clock, coarsestMtimeStep) {
 		return
 	}
-	defer pl.scanner.lookOnce()()
+	defer pl.scanner.beginScan()()
 	open := pl.writing()
 	openNames := map[string]bool{}
 	for path := range open {
@@ -92,7 +95,7 @@ func (pl *planner) settle(ctx context.Context) {
 		return open[real]
 	}
 	hasOpen := func(files []File) bool {
-		return pl.scanner.seenOf(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
+		return pl.scanner.cacheFor(files).listWriters.get(idOf(files), func() bool { return slices.ContainsFunc(files, isOpen) })
 	}
 	for _, s := range steps {
 		if s.Action == Keep && s.source.sum != "" && pl.scanner.sumNow(ctx, s) != s.source.sum { // it was read before it had settled
@@ -101,17 +104,19 @@ func (pl *planner) settle(ctx context.Context) {
 		if slices.ContainsFunc(s.Inputs(), hasOpen) {
 			s.wait()
 		}
-		pl.scanner.checkAgain(s)
+		pl.scanner.recheckSource(s)
 	}
 }
 
+// inPlaceResult reports whether one of the step's results would replace its source.
 func (s *Step) inPlace() bool {
-	return slices.ContainsFunc(s.results, func(r found) bool { return r.origin == theSource })
+	return slices.ContainsFunc(s.results, func(r destination) bool { return r.origin == theSource })
 }
 
+// wait sets the action to Wait, because the source is still being written.
 func (s *Step) wait() { s.Action, s.Why = Wait, s.subject()+" is still being written" }
 
-// subject returns the start of a reason that is about the source.
+// subject returns the words by which a message refers to the step's source: "it" for a file, and the input files for a row.
 func (s *Step) subject() string {
 	if s.Row == nil {
 		return "it"
@@ -123,14 +128,15 @@ func (s *Step) subject() string {
 	return strings.Join(task.Map(s.Row.Files, func(file File) string { return task.ShowFile(file.Name) }), " or ")
 }
 
-// checkAgain changes the action if the source has changed since the decision.
-func (sc *scanner) checkAgain(s *Step) {
+// recheckSource stats a step's source again. It sets LeaveOut if the source is gone, and Wait if its size or mtime has changed since planning. If
+// only the ctime has changed, a step other than Keep gets the new stamp and loses its checksum.
+func (sc *scanner) recheckSource(s *Step) {
 	switch stamp, err := sc.stampOf(s.Item); {
 	case errors.Is(err, fs.ErrNotExist):
 		s.Action, s.Why = LeaveOut, ""
 	case !stamp.Same(s.source.Stamp):
 		s.wait()
 	case stamp != s.source.Stamp && s.Action != Keep: // it was touched, so its checksum may be out of date
-		s.source = content{path: s.source.path, Stamp: stamp}
+		s.source = snapshot{path: s.source.path, Stamp: stamp}
 	}
 }

@@ -65,7 +65,7 @@ func (s *story) interruptACopy() {
 	texts := contentsIn(next)
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		whole := texts[name]
-		if !s.delivered[whole] || isKept(name) {
+		if !s.delivered[whole] || isInReplaced(name) {
 			continue
 		}
 		part := whole[:1+s.rand.IntN(len(whole)-2)]
@@ -85,7 +85,7 @@ func (s *story) interruptACopy() {
 // brokenResults returns the names of the files among the results that are not whole.
 func (s *story) brokenResults() (names []string) {
 	for name, text := range contentsIn(WithoutLinks(s.cfg.Dir)) {
-		if s.broken[text] && !isKept(name) {
+		if s.broken[text] && !isInReplaced(name) {
 			names = append(names, name)
 		}
 	}
@@ -110,7 +110,7 @@ func (s *story) playForDoubts() {
 		s.interruptACopy()
 		if s.rand.IntN(4) == 0 {
 			s.tell("has not copied the record")
-			s.remove(RecordDir)
+			s.remove(ManifestDir)
 		}
 		for range 3 {
 			s.event()

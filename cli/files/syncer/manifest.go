@@ -18,21 +18,23 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// record holds the entries of one line.
-type record struct {
+// manifest holds the entries of one command line in memory. On disk it is an append-only log that save compacts (entry.go has the format).
+type manifest struct {
 	path    string
-	version int // for the next time that the file is written anew
+	version int // the format version for the next rewrite of the file
 	entries map[string]*entry
 	unsaved []*entry
 	lines   int  // in the file
 	damaged int  // lines that could not be read
 	intact  bool // the file exists, and lines can be appended to it
 
-	reopened map[string]bool // the sources that await a later success since this run has compared them with the ledger; not stored
+	reopened map[string]bool // the paths of the sources that this run has reopened to fetch a successful retry; not stored
 }
 
-func readRecord(path string) (*record, error) {
-	r := &record{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}}
+// readManifest loads the manifest at path. A missing file gives an empty manifest. Damaged lines are counted and skipped, but a newer format version
+// is an error.
+func readManifest(path string) (*manifest, error) {
+	r := &manifest{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, nil
@@ -57,49 +59,52 @@ func readRecord(path string) (*record, error) {
 				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: "+paste.Command("lanjobs help upgrade"))
 			}
 		} else if e := parseLine(line); e != nil {
-			r.hold(e)
+			r.apply(e)
 		} else {
 			r.damaged++
 		}
 	}
 }
 
-// get returns a copy of the entry of a source.
-func (r *record) get(path string) entry {
+// get returns a copy of the entry for the source at path, or an empty entry in stateNew if there is none.
+func (r *manifest) get(path string) entry {
 	if e := r.entries[path]; e != nil {
 		return *e
 	}
-	return entry{content: content{path: path}, state: stateNew}
+	return entry{snapshot: snapshot{path: path}, state: stateNew}
 }
 
-// about returns the entry of inputs.go, earlier.go or attempts.go for a path, or nil.
-func (r *record) about(path string, s state) *entry {
-	return r.entries[(&entry{content: content{path: path}, state: s}).key()]
+// lookup returns the bookkeeping entry with a path and a state, or nil. The entry is not a copy.
+func (r *manifest) lookup(path string, s state) *entry {
+	return r.entries[(&entry{snapshot: snapshot{path: path}, state: s}).key()]
 }
 
-// drop removes an entry that about returns.
-func (r *record) drop(e entry) {
-	r.put(entry{content: content{path: e.path}, state: e.state, note: dropped})
+// drop deletes a bookkeeping entry, as lookup returns it, by putting a tombstone.
+func (r *manifest) drop(e entry) {
+	r.put(entry{snapshot: snapshot{path: e.path}, state: e.state, note: tombstone})
 }
 
-func (r *record) hold(e *entry) {
-	if e.isBlank() {
+// apply stores e in the in-memory map, or deletes its key if e is a deletion. Unlike put, it queues nothing for save.
+func (r *manifest) apply(e *entry) {
+	if e.isDeletion() {
 		delete(r.entries, e.key())
 	} else {
 		r.entries[e.key()] = e
 	}
 }
 
-func (r *record) put(e entry) {
-	r.hold(&e)
+// put stores e in memory, and queues it for the next save.
+func (r *manifest) put(e entry) {
+	r.apply(&e)
 	r.unsaved = append(r.unsaved, &e)
 }
 
-// remove forgets a source.
-func (r *record) remove(path string) { r.put(entry{content: content{path: path}, state: stateNew}) }
+// remove deletes the entry of the source at path.
+func (r *manifest) remove(path string) { r.put(entry{snapshot: snapshot{path: path}, state: stateNew}) }
 
-// save makes all entries survive a power cut. It rewrites the file when a third of its lines are outdated.
-func (r *record) save() (err error) {
+// save writes the unsaved entries to disk and fsyncs them. It appends to the file, or rewrites the file if that is missing or damaged, or if about a
+// third of its lines are outdated.
+func (r *manifest) save() (err error) {
 	switch {
 	case len(r.unsaved) == 0 && r.damaged == 0:
 		return nil
@@ -117,7 +122,7 @@ func (r *record) save() (err error) {
 	return nil
 }
 
-func (r *record) appendUnsaved() error {
+func (r *manifest) appendUnsaved() error {
 	file, err := os.OpenFile(r.path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
@@ -125,7 +130,8 @@ func (r *record) appendUnsaved() error {
 	return errors.Join(writeEntries(file, "", r.unsaved), fsync.File(file), file.Close())
 }
 
-func (r *record) rewrite() error {
+// rewrite compacts the manifest: it atomically replaces the file with the header and the live entries, sorted by key.
+func (r *manifest) rewrite() error {
 	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
 	draft, err := os.OpenFile(r.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
@@ -140,6 +146,7 @@ func (r *record) rewrite() error {
 	return fsync.UserDir(dir, filepath.Dir(dir))
 }
 
+// writeEntries writes the text first, and then one manifest line for each entry.
 func writeEntries(file io.Writer, first string, entries []*entry) error {
 	out := bufio.NewWriterSize(file, 64<<10)
 	_, _ = out.WriteString(first) // Flush returns the errors

@@ -17,7 +17,7 @@ func checkSpellings(t *testing.T, top string) {
 		w.must(os.WriteFile(w.path(pair[0]), []byte("first"), 0o666))
 		w.must(os.WriteFile(w.path(pair[1]), []byte("other"), 0o666))
 		one := w.read(pair[0]) == "other"
-		if got := newSpellings(w.cfg.Dir).same(pair[0], pair[1]); got != one || SameFile(w.path(pair[0]), w.path(pair[1])) != one {
+		if got := newPathMatcher(w.cfg.Dir).same(pair[0], pair[1]); got != one || SameFile(w.path(pair[0]), w.path(pair[1])) != one {
 			t.Errorf("%+q are one file: %t, but lanjobs says %t", pair, one, got)
 		}
 	}

@@ -1,0 +1,133 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"lanjobs/task"
+	"lanjobs/task/text/wording"
+)
+
+// An item may make fewer results than last time, as when a document has lost pages. This file keeps the obsolete results from passing for up to date.
+// They move to .lanjobs-replaced if the task has made only files that it made last time too. Otherwise the names may carry a date or a version, and
+// the user may collect such results, so they stay, and the run lists them.
+
+// historyTag is the change tag (Touched) of an old result from before the item's last run. Such a file was already dealt with, and stays.
+const historyTag = -1
+
+// asHistory returns a copy of former in which each result has historyTag, so that lastResults ignores it.
+func asHistory(former []snapshot) []snapshot {
+	return task.Map(former, func(c snapshot) snapshot {
+		c.Touched = historyTag
+		return c
+	})
+}
+
+// lastResults returns the results of the entry's most recent run, without the source itself and without results that were expected but never arrived.
+func (e *entry) lastResults() []snapshot {
+	isOnlyExpected := func(c snapshot) bool { return c.Touched == 0 } // by a run that was interrupted
+	last := slices.Concat(slices.DeleteFunc(slices.Clone(e.results), isOnlyExpected), e.oldResults)
+	return slices.DeleteFunc(last, func(c snapshot) bool { return c.Touched == historyTag || c.path == e.path })
+}
+
+// obsoleteResult is a file that an item has made in its last run, but not in this one.
+type obsoleteResult struct {
+	*file
+	name      string // its path in the manifest
+	mayMove   bool
+	isVersion bool // all new results have other names
+}
+
+// findObsolete returns the existing files that an entry's last run has made and that are not among the new results, and says for each whether it may
+// be moved away. Files that all tasks get are left out.
+func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, results []snapshot) (all []obsoleteResult) {
+	run, last := d.run, e.lastResults()
+	results = slices.DeleteFunc(slices.Clone(results), func(c snapshot) bool { return c.path == e.path })
+	hasNewName := func(c snapshot) bool { return len(run.paths.findIn(c.path, last)) == 0 }
+	isFewerOfTheSame := len(results) > 0 && !slices.ContainsFunc(results, hasNewName)
+	mayMove := isFewerOfTheSame && d.stopped[item] == "" && !run.cfg.keepsNone()
+	hasOldName := func(c snapshot) bool { return !hasNewName(c) }
+	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
+	seen := map[string]bool{}
+	for _, old := range last {
+		isInput := run.line.IsShared != nil && run.line.IsShared(run.paths.abs(old.path))
+		if seen[old.path] || isInput || len(run.paths.findIn(old.path, results)) > 0 {
+			continue
+		}
+		seen[old.path] = true
+		there, err := run.scanner.fileAt(old.path)
+		if err != nil {
+			continue
+		}
+		all = append(all, obsoleteResult{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, last)), isVersion})
+	}
+	return all
+}
+
+// isAsDelivered reports whether the file there is an unchanged result of a job. recorded holds the item's snapshots for that path.
+func (d *Delivery) isAsDelivered(ctx context.Context, item string, there *file, recorded []snapshot) bool {
+	return slices.ContainsFunc(recorded, func(c snapshot) bool {
+		if c.wasAdopted() {
+			return d.run.line.madeOutside(ctx, d.steps[item].Item, d.run.paths.abs(c.path), "") != nil
+		}
+		return there.matches(ctx, c)
+	})
+}
+
+// moveObsolete moves those obsolete results of e that may move to .lanjobs-replaced, and notes both moved and remaining files for the report. It
+// skips files that are results of another item.
+func (d *Delivery) moveObsolete(e *entry, all []obsoleteResult) {
+	r := d.run
+	isMoved := map[string]bool{}
+	for _, s := range all {
+		if d.isResultOfAnother(e, s.name) {
+			continue
+		}
+		if s.mayMove && s.isUnchanged() {
+			_, err := r.replaced.keepForUser(s.path)
+			isMoved[s.name] = err == nil // otherwise it is named like the others that stay
+		}
+		switch {
+		case isMoved[s.name]:
+			r.movedObsolete = append(r.movedObsolete, s.name)
+		case s.isVersion:
+			r.maybeObsolete = append(r.maybeObsolete, s.name)
+		default:
+			r.leftObsolete = append(r.leftObsolete, s.name)
+		}
+	}
+	e.oldResults = slices.DeleteFunc(e.oldResults, func(c snapshot) bool { return isMoved[c.path] })
+}
+
+// isResultOfAnother reports whether an item other than e has a result at path, or this delivery expects a result there.
+func (d *Delivery) isResultOfAnother(e *entry, path string) bool {
+	hasIt := func(other *entry) bool {
+		return other.path != e.path && len(d.run.paths.findIn(path, other.results)) > 0
+	}
+	return len(d.expectedFor.find(path)) > 0 || slices.ContainsFunc(d.run.owners.byResult.find(path), hasIt)
+}
+
+// HasMade reports whether an awaited item's entry already lists a result with this path and checksum.
+func (d *Delivery) HasMade(item string, result Result) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	e, wanted := d.awaited(item)
+	hasIt := func(c snapshot) bool { return c.sum == result.Sum }
+	return wanted && slices.ContainsFunc(d.run.paths.resultsAt(d.run.paths.rel(result.Path), &e), hasIt)
+}
+
+// reportObsolete prints which earlier results were not made again, and whether they were moved away or have stayed.
+func (r *syncRun) reportObsolete() {
+	if len(r.movedObsolete) > 0 {
+		r.cfg.Warn("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them.",
+			wording.Count(len(r.movedObsolete), "earlier result"), task.ShowFile(r.replaced.Path()), showPaths(r.movedObsolete))
+	}
+	if len(r.maybeObsolete) > 0 {
+		r.cfg.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.cfg.Dir),
+			wording.Count(len(r.maybeObsolete), "earlier result"), showPaths(r.maybeObsolete))
+	}
+	if len(r.leftObsolete) > 0 {
+		r.cfg.Warn("lanjobs: warning: %s keeps %s that the command has not made again: %s. Delete what is out of date.", task.ShowFile(r.cfg.Dir),
+			wording.Count(len(r.leftObsolete), "earlier result"), showPaths(r.leftObsolete))
+	}
+}

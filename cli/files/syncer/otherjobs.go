@@ -1,0 +1,59 @@
+package syncer
+
+import (
+	"context"
+	"slices"
+
+	"lanjobs/task"
+)
+
+// Jobs without --sync make results too, and no manifest has those. This file keeps them from being adopted, or taken for the user's edit.
+
+// Outside describes a result of a job that the manifest does not know, such as a job without --sync.
+type Outside struct {
+	Sum        task.Sum
+	IsOutdated bool // another command has made it, or the same one from other inputs
+	IsInDoubt  bool // its task has succeeded after it was told to stop
+}
+
+func (o *Outside) mustBeMadeAgain() bool { return o.IsOutdated || o.IsInDoubt }
+
+// madeOutside describes the file at the path of an item's result if a job has made it. It returns nil otherwise, or if the command line cannot tell.
+func (l *Line) madeOutside(ctx context.Context, item Item, path string, except task.Sum) *Outside {
+	if l.MadeOutside == nil {
+		return nil
+	}
+	return l.MadeOutside(ctx, item, path, except)
+}
+
+// wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with an outdated or doubtful file.
+func (sf *staleFilter) wasOverwritten(ctx context.Context, item Item, results []snapshot) bool {
+	return slices.ContainsFunc(results, func(r snapshot) bool {
+		isSource := sf.paths.same(r.path, sf.paths.rel(item.Path))
+		if isSource || sf.scanner.tagResult(r) == r {
+			return false
+		}
+		made := sf.line.madeOutside(ctx, item, sf.paths.abs(r.path), r.sum)
+		return made != nil && made.mustBeMadeAgain()
+	})
+}
+
+// claimOutside finds the foreign or edited files among results that a job outside the manifest has made. It records them as old results of the item,
+// sets their origin to ours, and reports whether there were any. If adoptable is set, it claims only outdated or doubtful files.
+func (pl *planner) claimOutside(ctx context.Context, item Item, results []destination, adoptable bool) (claimed bool) {
+	for i, r := range results {
+		if r.origin != foreign && r.origin != edited {
+			continue
+		}
+		made := pl.line.madeOutside(ctx, item, pl.paths.abs(r.path), "")
+		if made == nil || adoptable && !made.mustBeMadeAgain() {
+			continue
+		}
+		e := pl.manifest.get(r.source)
+		e.oldResults = append(slices.Clip(e.oldResults), snapshot{path: r.path, Stamp: Stamp{Size: r.Size}, sum: made.Sum})
+		pl.manifest.put(e)
+		pl.owners.byResult.add(r.path, pl.manifest.entries[e.path])
+		results[i].origin, claimed = ours, true
+	}
+	return claimed
+}
