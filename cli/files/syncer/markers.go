@@ -3,7 +3,6 @@ package syncer
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 )
 
@@ -33,9 +32,8 @@ func (rv *reviewer) gatherKinds() resultKinds {
 		kinds.filled[kind] = true
 	}
 	for _, e := range rv.store.manifest.entries {
-		work, _, _ := strings.Cut(e.work, extraSeparator)
 		ranToItsEnd := e.state == stateDone && e.stopped == ""
-		if ranToItsEnd && work == rv.plan.line.Work {
+		if ranToItsEnd && withoutExtra(e.work) == rv.plan.line.Work {
 			rv.addKinds(kinds, e.Size, e.results)
 		}
 	}
