@@ -9,11 +9,13 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+// This file holds alerts, notification channels, silences and rule settings, and the commands that change them.
+
 // Alerts holds the alerts, their channels and the pending messages. A change replaces a record instead of modifying it, because snapshots
 // and readers may share it.
 type Alerts struct {
-	List     []*Alert // open and recently closed alerts, oldest first
-	Failing  []FailedJob
+	List     []*Alert        // open and recently closed alerts, oldest first
+	Failing  []FailedJob     // one for each job name whose most recent job has failed
 	Channels []*task.Channel // notification channels, sorted by name
 	Silences []*task.Silence
 	Rules    []RuleSetting // sorted by name; rules not listed have their defaults
@@ -21,7 +23,7 @@ type Alerts struct {
 
 	Opened, Silenced, Sent uint64 // counters for the ids of alerts, silences and messages
 
-	Drops []Drop `wire:"later"` // at most one for each channel; level 12
+	Drops []Drop `wire:"later"` // the latest dropped message of each channel; level 12
 }
 
 // Alert is a task.Alert together with the channels that were notified about it.
@@ -55,8 +57,8 @@ type RuleSetting struct {
 const (
 	maxAlerts            = 1000
 	MaxOpenAlerts        = 500
-	closedAlertRetention = 90 * task.Day
-	reopenWithin         = task.Hour // a problem that returns within this time reopens its alert
+	closedAlertRetention = 90 * task.Day // how long a closed alert is kept
+	reopenWithin         = task.Hour     // a problem that returns within this time reopens its alert
 	maxFailing           = 1000
 	maxChannels          = 50
 	maxURL               = task.MaxJobFileBytes + 64 // large, because a channel that runs a job stores the job file in its URL
@@ -97,6 +99,7 @@ func (a *Alerts) Channel(name string) *task.Channel {
 	return nil
 }
 
+// channelIndex returns the index of the named channel in Channels, or the index at which to insert it, and whether it exists.
 func (a *Alerts) channelIndex(name string) (int, bool) {
 	return slices.BinarySearchFunc(a.Channels, name, func(c *task.Channel, name string) int { return strings.Compare(c.Name, name) })
 }
@@ -109,10 +112,11 @@ func (s *State) PublicName() string {
 	return cmp.Or(s.Cluster.Name, s.Nodes.list[0].Name())
 }
 
-// updateFailing updates the list of job names whose most recent run has failed. It ignores cancelled jobs.
+// updateFailing updates Alerts.Failing after a job has ended: a failure records the job under its name, and a success removes that name. Cancelled
+// jobs are ignored.
 func (a *Alerts) updateFailing(j *Job, uptime task.Millis) {
 	failed := j.State == task.JobFailed || j.State == task.JobExpired
-	wasCancelled := j.State == task.JobCancelled || j.FailedOnlyByCancel() // that is no failure, and has fixed none
+	wasCancelled := j.State == task.JobCancelled || j.FailedOnlyByCancel() // a cancel neither is a failure nor clears an earlier one
 	if wasCancelled || !failed && len(a.Failing) == 0 {
 		return
 	}
@@ -233,7 +237,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 	return Result{}
 }
 
-// updateDetails updates the fields of an alert that may change while it is open.
+// updateDetails copies from in the fields that may change while the alert is open: severity, job, text and fix.
 func (al *Alert) updateDetails(in *task.Alert) {
 	al.Severity, al.Job = in.Severity, in.Job
 	al.Text, al.Fix = clipText(in.Text), clipText(in.Fix)
@@ -298,7 +302,7 @@ func (c *SetChannel) apply(s *State) Result {
 	return Result{Existed: found}
 }
 
-// hasValidURL reports whether the command has a URL of an allowed length, or leaves that of an existing channel as it is.
+// hasValidURL reports whether the command sets a URL of an allowed length. If the channel already exists, the URL may be omitted.
 func (c *SetChannel) hasValidURL(exists bool) bool {
 	if c.URL == nil {
 		return exists

@@ -10,11 +10,15 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// The ledger's size is about the memory that it takes on a 64-bit machine, once all shards have run. An entry with Entry.Bound keeps the
-// size below that bound: a command is refused unless it fits, or would fit without old finished jobs. Those are deleted after the command,
-// so that a refusal deletes nothing. Entries without a bound have only the far higher limits of limits.go.
+// This file bounds the size of the ledger, and evicts finished jobs to stay within the bound.
+//
+// The size approximates the memory that the ledger takes on a 64-bit machine, once all shards have run. An entry with Entry.Bound keeps the size
+// below that bound: a command is refused unless it fits, or would fit after old finished jobs are evicted. Eviction happens after the command, so
+// that a refused command deletes nothing. Entries without a bound have only the far higher limits of limits.go.
+//
+// Throughout the package, the "weight" of a record is the bytes of its strings and slices. Its "size" also includes the fixed-size structs.
 
-// Bound is the most bytes that a leader lets the ledger have. A node with 1 GB of memory can start with such a ledger, and still handle a submit.
+// Bound is the ledger's size limit in bytes. A node with 1 GB of memory can start with a ledger of this size, and still handle a submit.
 const Bound = 600 << 20
 
 // The sizes of records in bytes, without their texts and lists. Apply depends on them, so they change only with a new Level.
@@ -29,7 +33,7 @@ const (
 // bounding is the level that Entry.Bound needs.
 var bounding = task.Feature{Level: 6}
 
-// Size returns the ledger's size in bytes. It leaves out the previous results, which only fill the room that is left.
+// Size returns the ledger's size in bytes. It excludes PreviousResults, which are a cache that only uses the space left over.
 func (s *State) Size() int64 {
 	js := &s.Jobs
 	return s.specs.size + s.Keys.weight + s.Removals.size() + js.weight + recordsSize(len(js.at), js.stages, js.shards, js.extras)
@@ -38,11 +42,12 @@ func (s *State) Size() int64 {
 // size returns the bytes of the job without its spec.
 func (j *Job) size() int64 { return j.weight + recordsSize(1, len(j.Stages), j.shardCount(), j.extras) }
 
+// recordsSize returns the bytes that the given numbers of fixed-size records take.
 func recordsSize(jobs, stages, shards, extras int) int64 {
 	return int64(jobs)*jobSize + int64(stages)*stageSize + int64(shards)*shardSize + int64(extras)*extraSize
 }
 
-// computeSize returns the bytes of the spec's JSON and of its decoded form. An item without escapes is only a pointer into the JSON.
+// computeSize returns the bytes of the spec's JSON plus those of its decoded form. An item without escapes shares its memory with the JSON.
 func (sp *Spec) computeSize() int64 {
 	size := 2 * int64(len(sp.JSON))
 	for i := range sp.Stages {
@@ -70,8 +75,8 @@ func newJobSize(spec *task.Spec) (size int64) {
 	return size + jobSize
 }
 
-// BoundFor returns the Bound for an entry with these commands. It is 0 while the ledger stays far below the bound, so that versions without
-// bounds can apply the entry, and while a member has such a version.
+// BoundFor returns the value of Entry.Bound for an entry with these commands: Bound, or 0 for no bound. It is 0 while the ledger stays below half
+// of Bound, so that versions without bounds can apply the entry, and also while a member runs such a version.
 func (s *State) BoundFor(commands []Command) int64 {
 	size := s.Size() + s.Jobs.previousSize
 	for _, c := range commands {
@@ -90,10 +95,12 @@ func (s *State) BoundFor(commands []Command) int64 {
 	return Bound
 }
 
-// limitForNewJobs returns how much of a bound new jobs may fill. The rest is for the checkpoints, outputs and results of those that run.
+// limitForNewJobs returns how many bytes of a bound new jobs may fill. The rest is reserved for the checkpoints, outputs and results of running
+// jobs.
 func limitForNewJobs(bound int64) int64 { return bound - bound/20 }
 
-// PrecheckSpace returns the error for a submit that certainly does not fit, so that its list need not be sent to all members first.
+// PrecheckSpace returns an error if a submit is certain to be refused because the ledger is full. This saves replicating a large spec in vain. A
+// nil result does not guarantee that the job fits.
 func (s *State) PrecheckSpace(c *SubmitJob, spec *task.Spec) *task.Problem {
 	bound := s.BoundFor([]Command{c})
 	mayExist := spec.Schedule != nil || spec.IdempotencyKey != "" || s.specs.byJSON[string(c.Spec)] != nil
@@ -103,7 +110,7 @@ func (s *State) PrecheckSpace(c *SubmitJob, spec *task.Spec) *task.Problem {
 	return s.checkLimit(limitForNewJobs(bound), c.size, nil)
 }
 
-// checkSpace returns an error if the ledger cannot take more bytes for running work. Shrinking is always allowed.
+// checkSpace returns an error if running work cannot grow the ledger by the given number of bytes. Shrinking is always allowed.
 func (s *State) checkSpace(more int64) *task.Problem {
 	switch {
 	case more <= 0:
@@ -138,8 +145,8 @@ func (s *State) checkSpaceForStage(st *Stage, shards int) *task.Problem {
 	return s.checkSpace(st.weight() + recordsSize(0, 0, shards, 0))
 }
 
-// checkLimit returns an error if more bytes would take the ledger above a limit, even after all deletable jobs were deleted. The spec kept is
-// about to be used, so it does not count as freed.
+// checkLimit returns an error if growing the ledger by more bytes would exceed limit, even after evicting all deletable jobs. kept is a spec that
+// is about to be used, so its bytes do not count as freed; it may be nil.
 func (s *State) checkLimit(limit, more int64, kept *Spec) *task.Problem {
 	if _, short := s.jobsToDelete(s.Size()+more-limit, kept); short > 0 {
 		return task.NewProblem(task.ErrTooLarge, ledgerFull(limit, short), s.ledgerFullHint())
@@ -147,8 +154,8 @@ func (s *State) checkLimit(limit, more int64, kept *Spec) *task.Problem {
 	return nil
 }
 
-// jobsToDelete returns the deletable jobs that must go to free the given bytes, in the order in which they ended. If all of them free too
-// little, short is how many bytes are missing.
+// jobsToDelete selects deletable jobs, in the order in which they ended, until deleting them would free the given bytes. It changes nothing. If
+// all of them free too little, short is the number of bytes still missing. The bytes of the spec kept do not count as freed.
 func (s *State) jobsToDelete(bytes int64, kept *Spec) (jobs []*Job, short int64) {
 	if bytes <= 0 || len(s.Jobs.at) == s.Jobs.live {
 		return nil, bytes
@@ -177,7 +184,7 @@ func (s *State) jobsToDelete(bytes int64, kept *Spec) (jobs []*Job, short int64)
 // still wait for their output.
 const largeJob = 1 << 20
 
-// isDeletable reports whether a job may be deleted to make room. See "needed files stay" in cli/tests/rules/LAWS.md.
+// isDeletable reports whether the job is finished and may be evicted from a full ledger. See "needed files stay" in cli/tests/rules/LAWS.md.
 func (j *Job) isDeletable(uptime task.Millis) bool {
 	if !j.State.Final() || j.EndedUptime == uptime || j.holdsKey(uptime) {
 		return false
@@ -194,7 +201,7 @@ func (j *Job) leftNoFiles() bool {
 	return j.Started == 0 || j.State == task.JobCancelled && !succeeded
 }
 
-// evictFinishedJobs deletes finished jobs until the ledger has room for running work again, and returns their ids.
+// evictFinishedJobs deletes finished jobs until the ledger is within limitForNewJobs again or no job is deletable, and returns their ids.
 func (s *State) evictFinishedJobs() (deleted []task.JobID) {
 	excess := s.Size() - limitForNewJobs(s.bound)
 	jobs, _ := s.jobsToDelete(excess, nil)
@@ -212,8 +219,8 @@ func (s *State) evictFinishedJobs() (deleted []task.JobID) {
 // pruningEvictions is the level from which evictFinishedJobs uses pruneEvictions.
 var pruningEvictions = task.Feature{Level: 7}
 
-// pruneEvictions removes from a list of jobs to delete each one without which the others still free the given bytes. It tries small jobs first,
-// so that many jobs stay. Of equal ones, it tries the last of the list first.
+// pruneEvictions returns the eviction candidates that are really needed to free the given bytes, and modifies jobs in place. It is greedy: it
+// spares the smallest jobs first, so that many jobs stay. Among jobs of equal size, it spares the last of the list first.
 func pruneEvictions(jobs []*Job, bytes int64) []*Job {
 	going := map[*Spec]int{}
 	frees := func(j *Job) int64 {
@@ -242,7 +249,8 @@ func pruneEvictions(jobs []*Job, bytes int64) []*Job {
 	return slices.DeleteFunc(jobs, func(j *Job) bool { return spared[j] })
 }
 
-// ledgerFullHint tells a person how to make room. It names the largest finished job that is not deletable, and then the largest unfinished job.
+// ledgerFullHint returns the hint for a "ledger is full" error, which tells the user how to free space. It names the largest finished job that
+// cannot be evicted, and then the largest unfinished job.
 func (s *State) ledgerFullHint() string {
 	var largest [2]*Job // of the unfinished jobs, and of the finished ones that are not deletable
 	sizeOf := func(j *Job) int64 { return j.size() + j.Spec.size }
@@ -269,7 +277,8 @@ func (s *State) ledgerFullHint() string {
 	return strings.Join(append(ways, "A long list needs less room with --size. Schedules and the keys of shard_key take room too: "+paste.Command("lanjobs schedule ls")), " ")
 }
 
-// pauseIfFull pauses a job whose failed attempts have filled the ledger. Reports of failures cannot be refused, so only a pause ends the growth.
+// pauseIfFull pauses the job if the ledger is full and the records of the job's attempts are large. Reports of failures cannot be refused, so only
+// a pause ends the growth.
 func (e jobEdit) pauseIfFull() {
 	if e.s.bound == 0 || e.j.Paused || e.j.Cancelling || int64(e.j.extras)*extraSize < largeJob {
 		return

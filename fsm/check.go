@@ -9,6 +9,8 @@ import (
 	"lanjobs/task"
 )
 
+// This file verifies the invariants of a State, for tests and for snapshots that have just been read.
+
 // Check verifies the state's invariants (see doc.go), and that its indexes match the stored records. An error always means a bug.
 // Tests call it after each step.
 func (s *State) Check() error {
@@ -23,6 +25,7 @@ type checker struct {
 	faults []error
 }
 
+// add records an inconsistency. Only the first 20 are kept.
 func (c *checker) add(format string, args ...any) {
 	if len(c.faults) < 20 {
 		c.faults = append(c.faults, fmt.Errorf(format, args...))
@@ -87,6 +90,7 @@ func (c *checker) records() error {
 	return errors.Join(c.faults...)
 }
 
+// job describes the first inconsistency in a job, its stages or their shards, or returns "" if there is none.
 func (c *checker) job(j *Job) string {
 	s := c.s
 	foundByID := s.Jobs.at[j.ID] == j.Seq
@@ -133,6 +137,7 @@ func (c *checker) job(j *Job) string {
 	return ""
 }
 
+// stage describes the first inconsistency in the state, counts and ranges of the job's stage i, or returns "".
 func (c *checker) stage(j *Job, i int) string {
 	st, spec := &j.Stages[i], &j.Spec.Stages[i]
 	n := st.Len()
@@ -179,7 +184,7 @@ func (c *checker) stage(j *Job, i int) string {
 	return ""
 }
 
-// keptShards checks what a retry with KeepFinished leaves in a stage.
+// keptShards describes the first inconsistency in what a retry with KeepFinished has left in stage i (Kept and Places), or returns "".
 func (c *checker) keptShards(j *Job, i int) string {
 	st := &j.Stages[i]
 	waitsForList := st.Len() == 0 && j.Spec.Stages[i].ShardsFrom != "" && st.State != task.StageSucceeded
@@ -210,6 +215,7 @@ func (c *checker) keptShards(j *Job, i int) string {
 	return ""
 }
 
+// shard describes the first inconsistency in sh, which is shard k of the job's stage i, or returns "".
 func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	s := c.s
 	open := j.Stages[i].State == task.StageOpen
@@ -248,7 +254,7 @@ func (c *checker) shard(j *Job, i, k int, sh *Shard) string {
 	return ""
 }
 
-// covers reports whether a range is a part of a span, which may be nil.
+// covers reports whether r is a nonempty subrange of span. It returns false if span is nil.
 func covers(span *task.RangeSpec, r task.ShardRange) bool {
 	return span != nil && span.Start <= r.Start && r.Start < r.End && r.End <= span.End
 }

@@ -7,6 +7,8 @@ import (
 	"lanjobs/task"
 )
 
+// This file holds the cluster's identity, its keys, and the counter that issues fencing tokens (task.Fence).
+
 // Cluster holds the cluster-wide identity and state. Its ID, name and keys are empty on a standalone node.
 type Cluster struct {
 	ID, Name      string
@@ -26,8 +28,8 @@ type Cluster struct {
 	OnlyVoter task.NodeID `wire:"later"` // the machine that a user has chosen to hold the only vote; level 11
 }
 
-// newFence returns a fence that is higher than all earlier ones. A fence has a generation number in its high bits and a
-// counter in its low bits. If the counter overflows, the generation rises. newFence returns 0 if both have reached their maximum.
+// newFence issues a fencing token that is higher than all earlier ones. A fence has a generation number in its high bits and a counter in its low
+// bits. If the counter overflows, the generation rises. newFence returns 0 if both have reached their maximum.
 func (c *Cluster) newFence() task.Fence {
 	if c.Fence >= maxFence {
 		if c.Generation >= maxGeneration {
@@ -98,6 +100,7 @@ type Elected struct {
 	Term uint64
 }
 
+// apply records the new leader, and discards the parts of a spec whose upload the previous leader did not finish.
 func (c *Elected) apply(s *State) Result {
 	if len(c.Node) > maxIDLength {
 		return refuse(task.ErrInvalid, "", "a node id may have at most %d bytes", maxIDLength)

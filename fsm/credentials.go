@@ -8,6 +8,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+// This file holds join and login tokens, and admits the machines and API clients that present them.
+
 // JoinToken is the hash of a join or login token, with its expiry and remaining uses.
 type JoinToken struct {
 	ID     string
@@ -22,7 +24,8 @@ type JoinToken struct {
 // Tokens holds the join and login tokens. A used-up token is kept until it expires, so that the request that used it can be retried.
 type Tokens []*JoinToken
 
-// find returns the index of the token with a hash. It returns -1 if the token is unknown, expired, or of the wrong kind (join or login).
+// find returns the index of the unexpired token with the given hash, or -1. It looks for a login token if client is true, and otherwise for a
+// machine's join token.
 func (ts Tokens) find(hash []byte, uptime task.Millis, client bool) int {
 	return slices.IndexFunc(ts, func(t *JoinToken) bool {
 		return bytes.Equal(t.Hash, hash) && t.Until > uptime && (t.Role != "") == client
@@ -39,7 +42,7 @@ func (ts Tokens) NextExpiry(uptime task.Millis) (at task.Millis, ok bool) {
 	return at, ok
 }
 
-// consume decrements the remaining uses of a join or login token.
+// consume decrements the remaining uses of the token at index i, and returns the updated token.
 func (ts *Tokens) consume(i int) *JoinToken {
 	*ts = withUpdated(*ts, i, func(t *JoinToken) { t.Uses-- })
 	return (*ts)[i]
@@ -90,7 +93,7 @@ func (c *RemoveToken) apply(s *State) Result {
 	return Result{}
 }
 
-// ShortenToken brings the end of a token forward. The leader uses it for time that cluster uptime leaves out, such as a night in which all
+// ShortenToken makes a token expire earlier. The leader uses it to account for time that cluster uptime omits, such as a night in which all
 // machines were off.
 type ShortenToken struct {
 	ID    string
@@ -169,7 +172,7 @@ var (
 	newIdentityHint = "Join under a new identity: " + paste.Command("lanjobs join PEER --replace")
 )
 
-// Role is what a client may do. Each role includes the ones before it.
+// Role is the access level of an API client. Each role includes the rights of the lower ones.
 type Role string
 
 // The values of Role.

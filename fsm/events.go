@@ -6,6 +6,8 @@ import (
 	"lanjobs/task"
 )
 
+// This file collects the audit events that applying a log entry produces.
+
 // auditBuffer collects the audit events of the Raft entry that is being applied.
 type auditBuffer struct {
 	buffer   []task.Event // reusable storage for the next events; may be nil
@@ -20,6 +22,7 @@ func (s *State) emit(e task.Event) {
 	s.appendEvent(e)
 }
 
+// appendEvent stamps an event with the entry's index and times, and buffers it. Unlike emit, it does not flush the releaseGroup first.
 func (s *State) appendEvent(e task.Event) {
 	a := &s.audit
 	if a.events == nil {
@@ -58,10 +61,11 @@ func (entry *Entry) estimateEvents() int {
 type releaseGroup struct {
 	event  task.Event
 	shards []int
-	next   task.Fence
+	next   task.Fence // the fence that a lease must have to join the group
 }
 
-// add adds an ended lease to the group. expiry is the deadline that the lease had.
+// add adds the ended lease of a shard to the group. If the lease does not continue the group, add flushes the group and starts a new one. An
+// expired lease is flushed at once; expiry is the deadline that it had.
 func (g *releaseGroup) add(e shardEdit, o task.Outcome, expiry task.Instant) {
 	reason, to := o.String(), e.sh.State.String()
 	if o.End == task.EndDrained && e.s.Nodes.Level() >= task.ReleaseReasons.Level {

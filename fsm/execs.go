@@ -7,12 +7,14 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file says where an exec (task/exec.go) may start. An exec is in no index of its queue, so the order of jobs never sees it.
+// This file decides where an exec (task/exec.go) may start. An exec is a job that runs one command beside a running task, its target. Execs are
+// left out of their queue's jobIndex, so they take no part in the order of jobs.
 
 // Execs returns the sequence numbers of the unfinished execs, oldest first. The caller must not change the list.
 func (js *Jobs) Execs() []int { return js.execs }
 
-// specialListOf returns the list of unfinished jobs that are placed apart from the others, or nil if a job belongs to none.
+// specialListOf returns a pointer to the list that tracks j while it is unfinished: Jobs.execs for an exec, Jobs.slotless for a job with a stage
+// that needs no slot, and nil for an ordinary job.
 func (js *Jobs) specialListOf(j *Job) *[]int {
 	switch {
 	case j.Spec.IsExec():
@@ -23,8 +25,8 @@ func (js *Jobs) specialListOf(j *Job) *[]int {
 	return nil
 }
 
-// NodeForExec returns the machine on which an exec can start now, or why it cannot. A drain is no reason, because the exec ends with its
-// target. The rules of the machine's owner are.
+// NodeForExec returns the machine that runs the exec's target task, or an error if the exec cannot start there now. A drain does not prevent the
+// start, because the exec ends with its target. The rules of the machine's owner do.
 func (s *State) NodeForExec(spec *Spec) (*Node, *task.Problem) {
 	target := s.Leases.Get(spec.Target)
 	if target == nil {
@@ -48,7 +50,8 @@ func (s *State) NodeForExec(spec *Spec) (*Node, *task.Problem) {
 	return n, nil
 }
 
-// checkExec refuses a new exec that cannot start now. It also refuses one that could do more than run once, since no limit would apply to it.
+// checkExec returns an error if spec is an exec that cannot start now. It also returns one if the exec is anything but a single task that reserves
+// nothing and runs once, because no limits apply to execs. It returns nil for other jobs.
 func (s *State) checkExec(spec *Spec) *task.Problem {
 	if !spec.IsExec() {
 		return nil
@@ -81,7 +84,8 @@ func refuseExecRetry(j *Job) *task.Problem {
 	return problemf(task.ErrConflict, "To run its command again: "+paste.Command("lanjobs exec JOB -- COMMAND"), "job %s is an exec, which runs only once", j.ID)
 }
 
-// Retriable returns how many failed shards of the job a retry could run again. An exec has none, so no list or count of failures has it.
+// Retriable returns how many failed shards of the job a retry could run again. It is 0 for an exec, which keeps execs out of all lists and counts
+// of failures.
 func (j *Job) Retriable() int {
 	if j.Spec.IsExec() {
 		return 0

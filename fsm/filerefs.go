@@ -6,18 +6,21 @@ import (
 	"lanjobs/task"
 )
 
+// This file lists the references from the ledger to stored files. The machines' garbage collection keeps or deletes files by them.
+
 // FileUse says why machines keep a file. If a file has several uses, the highest counts.
 type FileUse uint8
 
 // The values of FileUse.
 const (
 	UseOver      FileUse = iota + 1 // a result that nobody needs any more
-	UseDelivered                    // a result that its owner has or from before a retry, an earlier checkpoint, or that of a cancelled job; it stays while there is room
-	UseUnfetched                    // a result that waits for its owner
+	UseDelivered                    // kept while there is space: a delivered result, one from before a retry, an earlier checkpoint, or a cancelled job's checkpoint
+	UseUnfetched                    // a result that the user has not fetched yet
 	UseWork                         // a task, a schedule or an upgrade needs the file
 )
 
-// EachNeeded calls f with the checksum of each file that machines keep while they have room. It may repeat a checksum.
+// EachNeeded calls f with the checksum of each file whose use is above UseOver, which machines keep as long as they have space. It may repeat a
+// checksum.
 func (s *State) EachNeeded(f func(task.Sum)) {
 	s.EachUse(func(sum task.Sum, use FileUse, _ task.JobID) {
 		if use > UseOver {
@@ -26,8 +29,9 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 	})
 }
 
-// EachUse calls f for each use of a file, with the job if the file is a result. See "needed files stay" in cli/tests/rules/LAWS.md. The files of
-// failed tasks have no use: a half-written video must not take the space of other work for weeks.
+// EachUse calls f for each reference to a file, with the file's checksum, the reason to keep it, and the job that produced it ("" for inputs and
+// programs). See "needed files stay" in cli/tests/rules/LAWS.md. The files of failed tasks are omitted: a half-written video must not take the
+// space of other work for weeks.
 func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 	inputs := func(files []task.File) {
 		for i := range files {
@@ -54,7 +58,7 @@ func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 	}
 }
 
-// eachUse calls f for each use of a file by the results, reports and checkpoints of one stage.
+// eachUse is State.EachUse for one stage: it calls f for each file that the stage's results, reports and checkpoints refer to.
 func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 	// Keep the intermediate results of a failed job for a retry, because computing them again may take hours.
 	intermediate := UseWork
@@ -83,7 +87,7 @@ func (j *Job) eachUse(stage int, f func(task.Sum, FileUse, task.JobID)) {
 		for _, file := range x.Saved {
 			f(file.Sum, intermediate, j.ID)
 		}
-		for _, file := range x.Untouched { // the stage offers them when it ends, also after a retry
+		for _, file := range x.Untouched { // they join the results when the stage ends, also after a retry
 			f(file.Sum, intermediate, j.ID)
 		}
 		for _, file := range x.checkpointFiles() {

@@ -6,20 +6,22 @@ import (
 	"lanjobs/task"
 )
 
-// Card is a GPU of a machine, with what leases have reserved of it.
+// This file accounts for the GPU shares that leases have reserved, and derives a machine's GPU labels.
+
+// Card is one GPU of a machine, together with the share of it that leases have reserved.
 type Card struct {
 	task.GPU
 	Booked task.GPUShare
-	// Blocked means that a lease holds what may be this GPU under an earlier description: with another size, or from before the GPU
-	// was found. The shares cannot be added up then, so the GPU takes nothing new until that lease has ended.
+	// Blocked means that a lease may hold this GPU under an outdated description: with another memory size, or from before the GPU was detected.
+	// The shares cannot be added up then, so the GPU accepts no new reservation until that lease has ended.
 	Blocked bool
 }
 
-// Takes reports whether the GPU has room for one more share.
+// Takes reports whether the GPU can accept a reservation of the share s in addition to its current ones.
 func (c *Card) Takes(s task.GPUShare) bool { return !c.Blocked && c.IsLargeEnough(c.Booked.Plus(s)) }
 
-// Cards returns the GPUs that a machine offers. Their use is derived from the machine's leases, so it is the same under every leader.
-// The leases with the fences in without do not count.
+// Cards returns the GPUs that a machine offers, each with its reservations. Those are derived from the machine's leases, so they are the same
+// under every leader. Leases whose fence is in without are ignored.
 func (s *State) Cards(n *Node, without ...task.Fence) []Card {
 	info := n.Labelled()
 	cards := task.Map(info.Cards(), func(g task.GPU) Card { return Card{GPU: g} })
@@ -41,7 +43,7 @@ func (s *State) Cards(n *Node, without ...task.Fence) []Card {
 	return cards
 }
 
-// EachBooking calls f for each GPU of each lease of a node, the oldest lease first.
+// EachBooking calls f for each GPU reservation on a node, with the lease, the GPU and the reserved share. The oldest lease comes first.
 func (s *State) EachBooking(id task.NodeID, f func(l *Lease, card task.GPU, share task.GPUShare)) {
 	for _, l := range s.Leases.Of(id) {
 		j := s.Jobs.BySeq(l.Seq)
@@ -56,7 +58,8 @@ func SameCard(a, b task.GPU) bool {
 	return a.Vendor == b.Vendor && a.ID == b.ID && a.MemoryMB == b.MemoryMB
 }
 
-// MayOverlap reports whether two descriptions may mean the same GPU of a machine. The GPU of the label gpu=true may be any.
+// MayOverlap reports whether two descriptions may refer to the same physical GPU of a machine. A description without a vendor, which stems from
+// the label gpu=true, may refer to any GPU.
 func MayOverlap(a, b task.GPU) bool {
 	mayBeAny := a.Vendor == "" || b.Vendor == ""
 	return mayBeAny || a.Vendor == b.Vendor && a.ID == b.ID
@@ -65,8 +68,8 @@ func MayOverlap(a, b task.GPU) bool {
 // GPUs returns the GPUs that the shard's lease holds. The caller must not modify them.
 func (sh *Shard) GPUs() []task.GPU { return sh.extra().GPUs }
 
-// gpusToReserve returns the GPUs that the grant names, and whether they have room for one more attempt of the stage. See "no GPU is
-// booked beyond its size" in cli/tests/rules/LAWS.md.
+// gpusToReserve returns the GPUs of node n that the grant names. ok is true if they are as many as the stage requests, and each has capacity for
+// one more attempt. See "no GPU is booked beyond its size" in cli/tests/rules/LAWS.md.
 func (c *Grant) gpusToReserve(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 	r := e.spec.Resources
 	if len(c.GPUs) != r.Cards() || len(c.GPUs) == 0 {
@@ -105,7 +108,7 @@ func (c *RegisterNode) Needs() task.Feature {
 	return task.Feature{}
 }
 
-// hasValidGPUs reports whether a node's GPUs are within the limits, and each can be told from the others.
+// hasValidGPUs reports whether the GPUs that a node announces are within the limits, are of one vendor, and have unique indexes and ids.
 func hasValidGPUs(n *task.NodeInfo) bool {
 	if len(n.GPUs) > task.MaxGPUs || len(n.GPUs) > 0 && n.GPUsOff {
 		return false
@@ -120,9 +123,9 @@ func hasValidGPUs(n *task.NodeInfo) bool {
 	return true
 }
 
-// getsGPULabel reports whether a node that registers with info gets the label gpu=true for its GPUs. An existing member does not get it if
-// people have set the label gpu on another machine. They have then left it off this one on purpose, and jobs that require it must stay where
-// they run today.
+// getsGPULabel reports whether node n, which registers with info, automatically gets the label gpu=true. An existing member does not get it if a
+// user has set the label gpu by hand on another machine. The user has then left n unlabelled on purpose, and jobs that require the label must stay
+// where they run today.
 func (ns *Nodes) getsGPULabel(n *Node, info *task.NodeInfo) bool {
 	if n.GPULabel || len(info.GPUs) == 0 {
 		return n.GPULabel
@@ -133,7 +136,7 @@ func (ns *Nodes) getsGPULabel(n *Node, info *task.NodeInfo) bool {
 	})
 }
 
-// withGPULabels returns the machine's own labels together with those for its GPUs. Labels that people have set win.
+// withGPULabels returns the machine's own labels plus the automatic labels for its GPUs. A label that a user has set takes precedence.
 func (n *Node) withGPULabels() []task.KV {
 	labels := n.Info.Labels
 	if len(n.Info.GPUs) == 0 {
@@ -153,7 +156,7 @@ func hasLabel(labels []task.KV, name string) bool {
 	return has
 }
 
-// gpuLevel returns the level that the stored GPUs and limits per machine need.
+// gpuLevel returns the lowest level that can store the nodes' GPUs and the queues' per-machine limits.
 func (s *State) gpuLevel() int {
 	if slices.ContainsFunc(s.Nodes.list, func(n *Node) bool { return n.GPULabel || n.Info.TellsOfGPUs() }) ||
 		slices.ContainsFunc(s.Queues, func(q *Queue) bool { return q.PerMachine != 0 }) {

@@ -8,25 +8,27 @@ import (
 	"lanjobs/task"
 )
 
-// This file indexes the unfinished jobs of a queue, so that the leader finds the next one without reading all. Apply decides nothing by it.
+// This file indexes the unfinished jobs of each queue, so that the leader finds the next job to start without scanning all jobs. The outcome of
+// Apply never depends on this index.
 
-// jobIndex has the sets of a queue's jobs. It is not stored in snapshots.
+// jobIndex holds sets of a queue's unfinished jobs, each ordered by priority and age. It is not stored in snapshots.
 type jobIndex struct {
-	ready    ready.Jobs    // they have a shard that may start
-	byPerson []*personJobs // those of small and large again, sorted by person
-	small    ready.Jobs    // such a shard needs only a slot
-	large    ready.Jobs    // such a shard needs more than a slot and its CPU
-	undoing  ready.Jobs    // such a shard is of a cleanup with undoes
-	started  ready.Jobs    // they have started a task, and are not held
+	ready    ready.Jobs    // jobs with a ready shard, which is one that may start now
+	byPerson []*personJobs // small and large, partitioned by submitter; sorted by person
+	small    ready.Jobs    // jobs with a ready shard that needs only a slot
+	large    ready.Jobs    // jobs with a ready shard that needs more than a slot and its CPU
+	undoing  ready.Jobs    // jobs with a ready shard in a cleanup stage that sets undoes
+	started  ready.Jobs    // jobs that have started a task and are not held (Job.IsHeld)
 }
 
+// personJobs is one submitter's part of jobIndex.small and jobIndex.large.
 type personJobs struct {
 	person task.Person
 	small  ready.Jobs
 	large  ready.Jobs
 }
 
-// update puts a job into the sets to which it belongs, and takes it out of the others.
+// update adds a job to the sets to which it now belongs, and removes it from the others. It ignores execs.
 func (x *jobIndex) update(j *Job) {
 	if j.Spec.IsExec() {
 		return
@@ -39,13 +41,14 @@ func (x *jobIndex) update(j *Job) {
 	x.started.Set(j.Priority, j.Seq, j.State == task.JobRunning && !j.IsHeld())
 }
 
-// remove takes a job out of all sets, before its priority changes.
+// remove removes a job from all sets. Call it before the job's priority changes, because the sets are keyed by priority.
 func (x *jobIndex) remove(j *Job) {
 	x.setReady(j, false, false)
 	x.undoing.Set(j.Priority, j.Seq, false)
 	x.started.Set(j.Priority, j.Seq, false)
 }
 
+// setReady records whether a job has small and large ready shards, in the sets of the queue and in those of the job's submitter.
 func (x *jobIndex) setReady(j *Job, isSmall, isLarge bool) {
 	if x.small.Has(j.Priority, j.Seq) == isSmall && x.large.Has(j.Priority, j.Seq) == isLarge {
 		return
@@ -58,7 +61,8 @@ func (x *jobIndex) setReady(j *Job, isSmall, isLarge bool) {
 	own.large.Set(j.Priority, j.Seq, isLarge)
 }
 
-// forPerson returns the ready jobs of a person. A new person replaces those who have none.
+// forPerson returns the sets of a person's ready jobs, and creates them if necessary. Creating them also drops the entries of all persons who have
+// no ready job.
 func (x *jobIndex) forPerson(person task.Person) *personJobs {
 	compare := func(p *personJobs, wanted task.Person) int { return cmp.Compare(p.person, wanted) }
 	i, found := slices.BinarySearchFunc(x.byPerson, person, compare)
@@ -70,7 +74,7 @@ func (x *jobIndex) forPerson(person task.Person) *personJobs {
 	return x.byPerson[i]
 }
 
-// sizes returns how many jobs each kind of set has.
+// sizes returns the lengths of the sets, so that State.Check can compare two indexes.
 func (x *jobIndex) sizes() [5]int {
 	ofPersons := 0
 	for _, p := range x.byPerson {
@@ -79,17 +83,17 @@ func (x *jobIndex) sizes() [5]int {
 	return [5]int{x.ready.Len(), ofPersons, x.large.Len(), x.undoing.Len(), x.started.Len()}
 }
 
-// Person returns for whom an unfinished job works.
+// Person returns the person on whose behalf an unfinished job runs.
 func (j *Job) Person() task.Person { return j.person }
 
-// Undoes reports whether a stage is a cleanup that takes back a preparation.
+// Undoes reports whether a stage sets undoes, which makes it the cleanup that reverts an earlier preparation stage.
 func (j *Job) Undoes(stage int) bool { return len(j.Spec.Stages[stage].Undoes) > 0 }
 
 func (j *Job) isLarge(stage int) bool { return j.Spec.Stages[stage].Resources.IsLarge() }
 
 func (j *Job) isSmall(stage int) bool { return !j.isLarge(stage) }
 
-// hasReadyStage reports whether a shard may start in a stage of some kind.
+// hasReadyStage reports whether the job has a shard that may start now in any stage for which isOfKind returns true.
 func (j *Job) hasReadyStage(isOfKind func(stage int) bool) bool {
 	for i := range j.Stages {
 		if j.Grantable(i) > 0 && isOfKind(i) {
@@ -99,14 +103,16 @@ func (j *Job) hasReadyStage(isOfKind func(stage int) bool) bool {
 	return false
 }
 
-// IsLock reports whether the queue runs one task at a time, in the cluster or on each machine. Scripts rely on the order of its jobs.
+// IsLock reports whether the queue acts as a mutex: it runs one task at a time, in the cluster or on each machine. Scripts rely on the order of
+// such a queue's jobs.
 func (q *Queue) IsLock() bool { return q.Max == 1 || q.PerMachine == 1 }
 
-// TopPriority returns the highest priority of the queue's ready jobs that is not above a limit, or -1.
+// TopPriority returns the highest priority, up to and including limit, at which the queue has a ready job, or -1.
 func (q *Queue) TopPriority(limit int) int { return q.jobs.ready.Top(limit) }
 
-// ReadyRows appends to rows the queue's jobs of a priority that have a large or else a small ready shard, from a sequence number on. A lock
-// has one row, and another queue has one for each person. No row is empty.
+// ReadyRows appends to rows iterators over the queue's ready jobs that have the given priority and a sequence number of at least seq. isLarge
+// selects the jobs with a large ready shard, and otherwise those with a small one. There is one iterator for each submitter, or a single one if
+// the queue IsLock. Empty iterators are omitted.
 func (q *Queue) ReadyRows(rows []ready.Row, priority, seq int, isLarge bool) []ready.Row {
 	add := func(small, large *ready.Jobs) {
 		jobs := small
@@ -142,8 +148,7 @@ func (s *State) EachUndoing(yield func(*Job) bool) {
 	s.eachIndexed(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.undoing }, yield)
 }
 
-// EachBegun yields the jobs that have started a task and are neither finished nor held, also in full queues. The order is that of
-// EachReady.
+// EachBegun yields the jobs that have started a task and are neither finished nor held, also in full queues. The order is that of EachReady.
 func (s *State) EachBegun(yield func(*Job) bool) {
 	s.eachIndexed(isNotPaused, func(x *jobIndex) *ready.Jobs { return &x.started }, yield)
 }
@@ -151,11 +156,12 @@ func (s *State) EachBegun(yield func(*Job) bool) {
 func hasRoom(q *Queue) bool     { return q.Room() > 0 }
 func isNotPaused(q *Queue) bool { return !q.Paused }
 
-// eachIndexed yields one set of jobs of each queue that counts.
-func (s *State) eachIndexed(counts func(*Queue) bool, set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
+// eachIndexed merges one set of the jobIndex, which set selects, over all queues for which include returns true. It yields the jobs by descending
+// priority and then oldest first.
+func (s *State) eachIndexed(include func(*Queue) bool, set func(*jobIndex) *ready.Jobs, yield func(*Job) bool) {
 	var sets []*ready.Jobs
 	for _, q := range s.Queues {
-		if jobs := set(&q.jobs); jobs.Len() > 0 && counts(q) {
+		if jobs := set(&q.jobs); jobs.Len() > 0 && include(q) {
 			sets = append(sets, jobs)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"lanjobs/task"
 )
 
+// This file holds the table of all jobs, with its lookup indexes, size counters and expiry timers.
+
 // Jobs holds the jobs of the cluster in the order of their submission.
 type Jobs struct {
 	table     cow.Array[*Job] // indexed by sequence number; deleted jobs are nil
@@ -19,11 +21,11 @@ type Jobs struct {
 	extras    int          // number of shards that have an Extra
 	weight    int64        // approximate memory use of all jobs, in bytes
 
-	previousSize int64 // bytes of the previous results of all jobs; see previous.go
+	previousSize int64 // bytes of the previous results of all jobs; see PreviousResults
 
 	slotless []int // sorted sequence numbers of the unfinished jobs with a stage that needs no slot
-	execs    []int // the same for the execs, which slotless does not have
-	tied     []int // the same for the jobs that are tied to their caller
+	execs    []int // likewise for execs, which are not in slotless
+	tied     []int // likewise for the jobs that are tied to their caller (callers.go)
 }
 
 // Limits on the sequence numbers of jobs, which must fit a 32-bit int.
@@ -48,7 +50,7 @@ func (js *Jobs) BySeq(seq int) *Job {
 	return *js.table.At(seq)
 }
 
-// NextSeq returns the sequence number of the next job. The newest jobs have the highest.
+// NextSeq returns the sequence number that the next submitted job will get. Sequence numbers grow with each job.
 func (js *Jobs) NextSeq() int { return js.table.Len() }
 
 // Each calls f for each job, the oldest first, until f returns false.
@@ -88,13 +90,14 @@ func (js *Jobs) Overdue(uptime task.Millis) (out []task.JobID) {
 	return out
 }
 
-// addExpiryTimer adds a timer for the job's next time limit.
+// addExpiryTimer adds a timer for the job's next time limit, if the job has one.
 func (js *Jobs) addExpiryTimer(j *Job) {
 	if at, ok := j.expiry(); ok {
 		js.expiries.Add(ready.Entry{At: int64(at), Place: j.Seq})
 	}
 }
 
+// isExpiryTimerValid reports whether a timer still matches the time limit of its job. Obsolete timers are deleted lazily.
 func (js *Jobs) isExpiryTimerValid(e ready.Entry) bool {
 	j := js.BySeq(e.Place)
 	if j == nil {
@@ -119,8 +122,8 @@ func (js *Jobs) Collectable(uptime task.Millis, n int) (ids []task.JobID) {
 	return ids
 }
 
-// evictionCutoff returns the sequence number up to which finished jobs must be deleted so that at most task.MaxFinishedJobs remain, or
-// -1. Very recent jobs are kept, because they are needed to detect duplicate submits.
+// evictionCutoff returns the sequence number up to which finished jobs must be deleted so that at most task.MaxFinishedJobs remain, or -1 if none
+// must. Very recent jobs are kept, because they are needed to detect duplicate submits.
 func (js *Jobs) evictionCutoff(uptime task.Millis) int {
 	n, last := js.finishedOverLimit(), -1
 	if n <= 0 {
@@ -155,6 +158,7 @@ func (js *Jobs) add(j *Job) {
 	js.index(j)
 }
 
+// remove deletes a job from the table, the lookup maps and the counters. The caller must release the job's spec.
 func (js *Jobs) remove(j *Job) {
 	delete(js.at, j.ID)
 	if js.byRequest[j.Request] == j.Seq {
@@ -171,10 +175,12 @@ func (js *Jobs) remove(j *Job) {
 	js.table.Delete(j.Seq)
 }
 
+// clearIndex resets everything but the table, so that the indexes and counters can be rebuilt.
 func (js *Jobs) clearIndex() {
 	*js = Jobs{table: js.table, at: map[task.JobID]int{}, byKey: map[string]int{}, byRequest: map[task.RequestID]int{}}
 }
 
+// index adds a job to the lookup maps and counts its stages.
 func (js *Jobs) index(j *Job) {
 	js.at[j.ID] = j.Seq
 	js.stages += len(j.Stages)

@@ -6,11 +6,11 @@ import (
 	"lanjobs/task"
 )
 
-// This file ties child jobs to their launcher (task/launcher.go). The ledger does so and not the launcher's process, because that
-// machine may be switched off at any moment.
+// This file ties child jobs to their launcher, which is a scheduled run that submits a job of its own (task/launcher.go). The ledger keeps that
+// link, and not the launcher's process, because the launcher's machine may be switched off at any moment.
 
-// queueCost returns how much a lease of the job counts for the limits of its queue. A launcher that took the last place would wait
-// for its child for ever, and an exec is outside all limits.
+// queueCost returns how much one lease of the job counts against the concurrency limits of its queue: 1, or 0 for launchers and execs. A launcher
+// that used up the limit would deadlock waiting for its child, and execs are exempt from all limits.
 func (j *Job) queueCost() int {
 	if j.Spec.IsLauncher() || j.Spec.IsExec() {
 		return 0
@@ -18,13 +18,14 @@ func (j *Job) queueCost() int {
 	return 1
 }
 
-// IsIdleLauncher reports whether the job is a launcher that has found nothing to do.
+// IsIdleLauncher reports whether the job is a launcher that has succeeded without submitting a child job, because it found nothing to do.
 func (j *Job) IsIdleLauncher() bool {
 	_, hasChild := j.stateIndex(task.ChildKey)
 	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
 }
 
-// SubmitterOf returns for whom a job works, as in Job.By. The By of a launcher's child only names the account that runs the launcher.
+// SubmitterOf returns the user on whose behalf a job runs, in the format of Job.By. For a launcher's child that is the launcher's submitter,
+// because the child's own By only names the account that runs the launcher.
 func (js *Jobs) SubmitterOf(j *Job) string {
 	if launcher := js.Get(j.Spec.Parent.Job); launcher != nil {
 		return launcher.By
@@ -46,8 +47,9 @@ func (js *Jobs) Children(launcher *Job) (out []*Job) {
 	return out
 }
 
-// addChild notes a new job in its launcher, if it has one, where a later attempt finds it. It cancels the children of earlier attempts,
-// so that no item runs in two jobs.
+// addChild records the id of a new job in the key-value store of its launcher, where a later attempt of the launcher finds it. It cancels the
+// children of earlier attempts, so that no item runs in two jobs. It does nothing for a zero parent, and returns an error if the launcher's
+// attempt no longer runs.
 func (s *State) addChild(parent task.Parent, child task.JobID) *task.Problem {
 	if parent == (task.Parent{}) {
 		return nil
@@ -64,7 +66,7 @@ func (s *State) addChild(parent task.Parent, child task.JobID) *task.Problem {
 	return nil
 }
 
-// cancelChildren cancels the unfinished children of a launcher, except those of one attempt.
+// cancelChildren cancels the unfinished children of a launcher, except those submitted by the attempt with the fence except.
 func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	var children []*Job = s.Jobs.Children(launcher)
 	c := cancellation{kind: task.EventJobCancel, reason: cancelWithRun(launcher.ID), by: launcher.CancelledBy, grace: launcher.CancelGrace}
@@ -82,14 +84,15 @@ func (s *State) cancelChildren(launcher *Job, except task.Fence) {
 	}
 }
 
-// recordStoppedLauncher remembers a launcher that is cancelled or ends, for cleanUpLaunchers.
+// recordStoppedLauncher queues the job for cleanUpLaunchers if it is a launcher. Call it when the job is cancelled or ends.
 func (e jobEdit) recordStoppedLauncher() {
 	if e.j.Spec.IsLauncher() {
 		e.s.Schedules.stopped = append(e.s.Schedules.stopped, e.j.ID)
 	}
 }
 
-// cleanUpLaunchers cleans up after the launchers that the command just applied has cancelled or ended.
+// cleanUpLaunchers runs after each command, for the launchers that the command has cancelled or ended. It cancels their unfinished children, or,
+// for a launcher that found nothing to do, deletes the other idle runs of its schedule.
 func (s *State) cleanUpLaunchers() {
 	for i := 0; i < len(s.Schedules.stopped); i++ { // the list grows if a child is a launcher too
 		switch j := s.Jobs.Get(s.Schedules.stopped[i]); {
@@ -103,7 +106,8 @@ func (s *State) cleanUpLaunchers() {
 	s.Schedules.stopped = nil
 }
 
-// dropIdleRuns deletes the other idle runs of a schedule, so that they do not push real runs out of its history.
+// dropIdleRuns deletes the recent runs of latest's schedule that found nothing to do, except latest itself. They would otherwise push real runs
+// out of the schedule's history.
 func (s *State) dropIdleRuns(latest *Job) {
 	i, found := s.Schedules.find(latest.Schedule)
 	if !found {

@@ -11,6 +11,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+// This file is the outbox of notifications: a message is committed to the ledger first, and stays queued until the leader has delivered it.
+
 // Message is a notification that has not been delivered yet.
 type Message struct {
 	Number  uint64
@@ -25,7 +27,7 @@ type Message struct {
 // maxMessageLife is the time after which a message that is still undelivered is dropped.
 const maxMessageLife = task.Day
 
-// Queued returns the undelivered message with a number, or nil.
+// Queued returns the undelivered message with the given number, or nil.
 func (a *Alerts) Queued(number uint64) *Message {
 	return findFirst(a.Sending, func(m *Message) bool { return m.Number == number })
 }
@@ -35,7 +37,8 @@ func (m *Message) IsFailure() bool {
 	return m.Ended.State == task.JobFailed || m.Ended.State == task.JobExpired
 }
 
-// groupInID returns a message's group as a part of its id. The id travels in an HTTP header, so bytes outside ASCII are percent-encoded.
+// groupInID escapes a message's group for use in the notification's id: "=" becomes "-", and bytes outside ASCII are percent-encoded, because the
+// id travels in an HTTP header.
 func groupInID(group string) string {
 	var id strings.Builder
 	for _, b := range []byte(group) {
@@ -141,7 +144,7 @@ func (c *StartNotification) apply(s *State) Result {
 	return Result{}
 }
 
-// clearNotified removes a channel from the list of channels that were told about the alert.
+// clearNotified removes a channel from Told, the list of channels that were notified about the alert.
 func (al *Alert) clearNotified(channel string) {
 	al.Told = without(al.Told, func(t Told) bool { return t.Channel == channel })
 }
@@ -185,22 +188,22 @@ func (c *FinishNotification) apply(s *State) Result {
 // separateChannels is the level from which each channel has its own limit, and the ledger records dropped messages.
 var separateChannels = task.Feature{Level: 12}
 
-// Limits on the queued messages about the ends of jobs. A message that finds no room is dropped. Messages about alerts need no limit,
+// Limits on the queued messages about the ends of jobs. A message above the limit is dropped. Messages about alerts need no limit,
 // because each group of alerts has only one at a time.
 const (
 	sharedMessageLimit  = 200  // for all channels together, below the level of separateChannels
-	healthyChannelLimit = 5000 // for a channel without a problem; one request may end thousands of jobs
-	failingChannelLimit = 200  // for a channel with a problem, so that it is not flooded when it works again
+	healthyChannelLimit = 5000 // for a channel whose last delivery worked; one request may end thousands of jobs
+	failingChannelLimit = 200  // for a channel whose last delivery failed, so that it is not flooded when it works again
 	reservedNames       = 200  // a full channel still takes one message for each job name, until it has this many names
 )
 
-// Drop records that a channel has lost a message.
+// Drop records that a message for a channel was dropped without being delivered.
 type Drop struct {
 	Channel string
-	At      task.Millis // of the latest loss, in cluster uptime (State.Uptime)
+	At      task.Millis // time of the latest drop, in cluster uptime (State.Uptime)
 }
 
-// dropReason returns why the message about the job's end cannot be queued, or "".
+// dropReason returns why m, the message about the job's end, must be dropped, or "" if it can be queued.
 func (e jobEdit) dropReason(m *Message) string {
 	a := &e.s.Alerts
 	isRemoved := a.CanNotify(&e.j.Spec.Spec) != nil
@@ -217,8 +220,9 @@ func (e jobEdit) dropReason(m *Message) string {
 	return ""
 }
 
-// hasRoomFor reports whether a channel takes another message about the end of a job. Only failures can take the room of a failure, and a
-// frequent job cannot take that of a rare one. No queued message makes room, because the leader may be sending it.
+// hasRoomFor reports whether m, a message about the end of a job, fits into the queue of its channel. A failure competes only with other failures,
+// and a full queue still accepts one message for each of reservedNames job names, so that a frequent job cannot crowd out a rare one. No queued
+// message is evicted, because the leader may be sending it.
 func (a *Alerts) hasRoomFor(m *Message) bool {
 	room := healthyChannelLimit
 	if a.Channel(m.Channel).Problem != "" {
@@ -240,7 +244,8 @@ func (a *Alerts) hasRoomFor(m *Message) bool {
 	return rivals < room || isReserved
 }
 
-// recordDrop records that a message will never arrive, so that it suppresses no alert.
+// recordDrop records that a message will never be delivered: for its channel, and in the job or the alerts that it was about. Otherwise the lost
+// message would suppress an alert. It does nothing below the level of separateChannels.
 func (s *State) recordDrop(m *Message) {
 	if !s.Nodes.allHave(separateChannels) {
 		return
@@ -260,7 +265,8 @@ func (s *State) recordDrop(m *Message) {
 	}
 }
 
-// markUnnotified makes the open alerts of a lost message new to its channel. Some rules have no reminder that would do so.
+// markUnnotified marks the open alerts of a dropped message as not yet sent to its channel, so that the leader sends them again. Some rules have
+// no reminder that would do so.
 func (a *Alerts) markUnnotified(m *Message) {
 	for i, al := range a.List {
 		if al.Open() && slices.Contains(m.Alerts, al.ID) {
@@ -269,6 +275,7 @@ func (a *Alerts) markUnnotified(m *Message) {
 	}
 }
 
+// forgetDrop deletes the channel's record in Drops.
 func (a *Alerts) forgetDrop(channel string) {
 	a.Drops = without(a.Drops, func(d Drop) bool { return d.Channel == channel })
 }

@@ -8,15 +8,18 @@ import (
 	"lanjobs/task"
 )
 
-// Outputs finds the outputs of the shards of one stage. A shard that was skipped for its key hands on those of the shard that did its work.
+// This file holds the values that running tasks publish: the outputs of shards, and the key-value store of a job.
+
+// Outputs looks up the outputs of the shards of one stage. A shard that was skipped because its shard key had already succeeded has the outputs of
+// the shard that did the work, which may be in an earlier job.
 type Outputs struct {
 	jobs  *Jobs
 	job   *Job
 	stage int
-	done  map[task.JobID]map[string]*Shard // the shards that ran in earlier jobs, by their keys
+	done  map[task.JobID]map[string]*Shard // cache of succeededByKey for each earlier job
 }
 
-// OutputsOf returns the outputs of a stage's shards.
+// OutputsOf returns a lookup for the outputs of the shards of one of j's stages.
 func (js *Jobs) OutputsOf(j *Job, stage int) *Outputs {
 	return &Outputs{js, j, stage, map[task.JobID]map[string]*Shard{}}
 }
@@ -39,7 +42,7 @@ func (o *Outputs) Of(shard int) ([]task.KV, *task.Problem) {
 		"task %d of stage %s was skipped because job %s had done it (shard_key %q), and that job's outputs are no longer stored", shard, o.job.Spec.Stages[o.stage].Name, by, key)
 }
 
-// succeededByKey returns the shards of a job that have run and succeeded under a key. j may be nil.
+// succeededByKey maps the shard keys of a job to the shards that have succeeded by really running, not by being skipped. j may be nil.
 func succeededByKey(j *Job) map[string]*Shard {
 	out := map[string]*Shard{}
 	for i := 0; j != nil && i < len(j.Stages); i++ {
@@ -81,6 +84,7 @@ func (c *PutOutput) apply(s *State) Result {
 	return Result{}
 }
 
+// checkOutput returns an error if an output has no name, or its name or value is too long.
 func checkOutput(kv task.KV) *task.Problem {
 	if kv.Name == "" || len(kv.Name) > maxKeyLength || len(kv.Value) > task.MaxOutputBytes {
 		return task.NewProblem(task.ErrTooLarge, "an output needs a name of 1 to "+itoa(maxKeyLength)+" bytes and a value of at most "+itoa(task.MaxOutputBytes), "")
@@ -88,6 +92,7 @@ func checkOutput(kv task.KV) *task.Problem {
 	return nil
 }
 
+// checkOutputs returns an error if the outputs of one task are too many or too large together.
 func checkOutputs(kvs []task.KV) *task.Problem {
 	if !kvsWithinLimits(kvs, task.MaxOutputs, task.MaxShardOutputBytes) {
 		return task.NewProblem(task.ErrTooLarge, "a task may have at most "+itoa(task.MaxOutputs)+" outputs with "+itoa(task.MaxShardOutputBytes)+" bytes together", "")
@@ -167,7 +172,8 @@ func (c *PutState) apply(s *State) Result {
 	return Result{Version: entry.Version}
 }
 
-// findWrite reports whether a task's write request is a duplicate. If so, it returns the version number that the original write got.
+// findWrite looks up a request id among the recent writes of the shard's task, to detect a duplicate. If ok is true, version is the version number
+// that the original write got.
 func (sh *Shard) findWrite(r task.RequestID) (version uint64, ok bool) {
 	for _, w := range sh.extra().Writes {
 		if r != "" && w.Request == r {
@@ -177,6 +183,7 @@ func (sh *Shard) findWrite(r task.RequestID) (version uint64, ok bool) {
 	return 0, false
 }
 
+// recordWrite remembers the request id and resulting version of a task's write, so that findWrite detects a duplicate.
 func (e shardEdit) recordWrite(r task.RequestID, version uint64) {
 	if r != "" {
 		e.updateExtra(func(x *Extra) { x.Writes = appendBounded(x.Writes, write{r, version}, requestMemory) })

@@ -12,6 +12,8 @@ import (
 	"lanjobs/task/text/wording"
 )
 
+// This file holds the named queues and their concurrency limits.
+
 // Queue is a named group of jobs that share a concurrency limit. Other packages must not modify it.
 type Queue struct {
 	Name    string
@@ -60,6 +62,7 @@ func (qs *Queues) add(name string) *Queue {
 	return (*qs)[i]
 }
 
+// index resets the derived fields of all queues, so that they can be rebuilt from the jobs, and makes sure that the default queue exists.
 func (qs *Queues) index() {
 	for _, q := range *qs {
 		q.Active = 0
@@ -102,7 +105,7 @@ func (q *Queue) Room() int {
 	return max(q.Max-q.Active, 0)
 }
 
-// RunningOn returns how many shards of a queue are leased to a node. The leases with the fences in without do not count.
+// RunningOn returns how many leases on a node count against the per-machine limit of a queue. Leases whose fence is in without are ignored.
 func (s *State) RunningOn(q *Queue, id task.NodeID, without ...task.Fence) (n int) {
 	for _, l := range s.Leases.Of(id) {
 		if j := s.Jobs.BySeq(l.Seq); j.queue == q && !slices.Contains(without, l.Fence) {
@@ -214,6 +217,7 @@ func (c *SetQueue) apply(s *State) Result {
 	return Result{Existed: found}
 }
 
+// remove deletes the queue, unless it is the default queue or still in use. i and found are the results of Queues.find.
 func (c *SetQueue) remove(s *State, i int, found bool) Result {
 	switch {
 	case !found:

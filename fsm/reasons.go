@@ -28,6 +28,7 @@ func cancelDeadline(deadline task.Millis) string {
 	return "deadline of " + deadline.Duration().String() + " passed"
 }
 
+// cancelAllAway returns the reason for cancelling a scheduled broadcast whose machines, given by name, were all unavailable.
 func cancelAllAway(names []string) string { return wereAway(names) + " when the next run was due" }
 
 // Values of Schedule.SkipReason.
@@ -38,6 +39,7 @@ func tooManyShards(shards int) string {
 	return "the jobs of this cluster have " + itoa(shards) + " shards together, at most " + itoa(maxTotalShards) + " are allowed"
 }
 
+// skipOverlap returns the reason for skipping a scheduled run because an earlier run is still active.
 func skipOverlap(earlier task.JobID) string {
 	return "the earlier run " + string(earlier) + " has not ended"
 }
@@ -50,14 +52,17 @@ func stageNoOutput(from, output string) string {
 	return "no shard of " + from + " has an output " + output
 }
 
+// stageTooManyLines returns the reason for failing a stage because the list from gives it more than room shards.
 func stageTooManyLines(from string, room int) string {
 	return from + " has more than " + itoa(room) + " lines, which exceeds the limit on shards"
 }
 
+// stageFailedFast returns the reason for failing a stage early: so much of its work has failed that the needed successes are out of reach.
 func stageFailedFast(lost, total, need int64) string {
 	return itoa(lost) + " of " + itoa(total) + " failed, " + itoa(need) + " must succeed (success.fail_fast)"
 }
 
+// stageSomeAway returns the reason of a broadcast stage that has ended without the named machines.
 func stageSomeAway(succeeded, total int, names []string) string {
 	return itoa(succeeded) + " of " + itoa(total) + " succeeded; " + wereAway(names)
 }
@@ -68,10 +73,12 @@ func tooManyKeys(keys int) string {
 	return "the cluster remembers " + itoa(keys) + " shard keys, at most " + itoa(maxKeys) + " are allowed"
 }
 
+// tooHeavy returns the reason for refusing work because the stored jobs have reached maxWeight.
 func tooHeavy() string {
 	return "the records of this cluster's jobs have reached " + itoa(maxWeight>>20) + " MiB"
 }
 
+// ledgerFull returns the reason for refusing work that would exceed the size limit by short bytes, even after eviction.
 func ledgerFull(limit, short int64) string {
 	return "the cluster's ledger is full: this needs " + itoa((short+1<<20-1)>>20) + " MiB more than the " + itoa(limit>>20) + " MiB that it may fill, even without old finished jobs."
 }
@@ -79,6 +86,7 @@ func ledgerFull(limit, short int64) string {
 // crashLoopMessage is the message of a shard's last attempt if its machine has gone down too many times in a row.
 const crashLoopMessage = "a machine went down while running this shard 3 times in a row, so the shard may be the cause"
 
+// wereAway returns the phrase "a was away" or "a, b were away".
 func wereAway(names []string) string {
 	if len(names) == 1 {
 		return names[0] + " was away"
@@ -86,6 +94,8 @@ func wereAway(names []string) string {
 	return strings.Join(names, ", ") + " were away"
 }
 
+// itemsLeft is the message of an attempt that exited successfully before it had taken all items of its batch.
 const itemsLeft = "the task ended before it had taken all its items"
 
+// cancelWithRun returns the Job.CancelReason of a child job whose launcher, the scheduled run, was stopped.
 func cancelWithRun(run task.JobID) string { return "its scheduled run " + string(run) + " was stopped" }

@@ -7,10 +7,12 @@ import (
 	"lanjobs/task"
 )
 
+// This file deletes finished jobs, by retention or at a user's request, and tells machines which files and logs no job refers to any more.
+
 // CollectJobs removes finished jobs whose retention is over, or that exceed task.MaxFinishedJobs.
 type CollectJobs struct {
 	Jobs []task.JobID
-	// Chosen means that the leader has chosen which jobs give way to that limit. Otherwise they must be the oldest.
+	// Chosen means that the leader has selected which jobs to evict for that limit. Otherwise only the oldest jobs may be evicted.
 	Chosen bool
 }
 
@@ -47,14 +49,15 @@ func (c *CollectJobs) apply(s *State) Result {
 	return Result{}
 }
 
-// finishedOverLimit returns by how many the finished jobs exceed their limit.
+// finishedOverLimit returns the number of finished jobs minus task.MaxFinishedJobs. It is positive if too many are stored.
 func (js *Jobs) finishedOverLimit() int { return len(js.at) - js.live - task.MaxFinishedJobs }
 
-// NextCollectJobs returns the command that removes up to n jobs at the given uptime. If there are too many finished jobs, the names that have the
-// most give way first, so that a frequent schedule does not erase the history of others. It may look at every job.
+// NextCollectJobs returns a command that deletes up to n finished jobs which are due for deletion at the given uptime. If there are too many
+// finished jobs, it evicts from the job names that have the most, so that a frequent schedule does not erase the history of others. It may scan
+// all jobs.
 func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
-	// A job that is kept also keeps the table from its place on, so near the table's limit the oldest must go.
+	// The table spans all sequence numbers from the oldest stored job on, so near the table's limit the oldest jobs must go first.
 	if js.finishedOverLimit() <= 0 || s.Nodes.Unsupported(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
 		return &CollectJobs{Jobs: js.Collectable(uptime, n)}
 	}
@@ -81,7 +84,8 @@ func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 	return c
 }
 
-// fairShare counts the finished jobs of each name. They fit their limit if no name keeps more than share, and extra names keep one less.
+// fairShare divides task.MaxFinishedJobs among the job names by max-min fairness. counts has the number of finished jobs of each name. The jobs
+// fit the limit if no name keeps more than share, and extra of the names at that quota keep one less.
 func (js *Jobs) fairShare() (counts map[string]*int, share, extra int) {
 	var all []*int
 	counts = map[string]*int{}
@@ -107,8 +111,8 @@ func (js *Jobs) fairShare() (counts map[string]*int, share, extra int) {
 	return counts, math.MaxInt, 0
 }
 
-// WhyKeep returns why a job should stay although it is old, or "" if deleting it loses only history. It is advice for a clean-up that
-// names no jobs; RemoveJob does not ask it.
+// WhyKeep returns why a job should be kept although it is old, or "" if deleting it loses only history. It is advice for a bulk cleanup that names
+// no jobs; RemoveJob ignores it.
 func (s *State) WhyKeep(j *Job, uptime task.Millis) task.KeepReason {
 	launcher := s.Jobs.Get(j.Spec.Parent.Job)
 	schedule := s.Schedules.Get(j.Schedule)
@@ -146,7 +150,8 @@ func (j *Job) hasUncollectedResult() (waits bool) {
 	return waits
 }
 
-// holdsShardKeys reports whether a later job may skip a shard for its key, and then read this job's outputs.
+// holdsShardKeys reports whether the job uses shard keys and ended within its key_window. A later job may then skip a shard and read this job's
+// outputs instead.
 func (j *Job) holdsShardKeys(uptime task.Millis) bool {
 	hasKeys := slices.ContainsFunc(j.Spec.Stages, func(st task.StageSpec) bool { return st.ShardKey != "" })
 	return hasKeys && uptime-j.EndedUptime < j.Spec.KeyWindow
@@ -182,11 +187,11 @@ func (c *RemoveJob) apply(s *State) Result {
 	return Result{Job: j.ID}
 }
 
-// Removals is what the ledger remembers of jobs that were deleted before their time. A machine that has slept learns from it what to
-// delete. Level 6.
+// Removals holds tombstones for jobs that were deleted before their retention ended. A machine that has slept learns from them which files to
+// delete, and duplicate requests are still detected. Level 6.
 type Removals struct {
 	Count    uint64        // how many jobs people have removed
-	Files    []RemovedFile // their newest maxRemovedFiles files, oldest first
+	Files    []RemovedFile // the newest maxRemovedFiles files of those jobs, oldest first
 	Requests requestLog    // the requests that have removed jobs
 	Submits  requestLog    // the requests that have submitted deleted jobs, while they may be repeated
 }
@@ -201,11 +206,12 @@ type RemovedFile struct {
 // maxRemovedFiles limits Removals.Files. A machine that sleeps through more keeps the older files until it cleans its cache.
 const maxRemovedFiles = 100_000
 
+// isUsed reports whether there are any tombstones, which a snapshot must then store.
 func (r *Removals) isUsed() bool { return r.Count > 0 || len(r.Submits) > 0 }
 
 func (r *Removals) size() int64 { return int64(len(r.Files)) * 96 }
 
-// add notes the removal of a job. It never overwrites an element, because a snapshot may share the list.
+// add counts the removal of a job, and records the job's files. It never overwrites an element, because a snapshot may share the list.
 func (r *Removals) add(j *Job) {
 	r.Count++
 	noted := map[task.Sum]bool{}
@@ -217,13 +223,14 @@ func (r *Removals) add(j *Job) {
 	r.Files = r.Files[max(len(r.Files)-maxRemovedFiles, 0):]
 }
 
-// RemovedBy returns the job that a recent request has removed, or "".
+// RemovedBy returns the id of the job that the RemoveJob with this request id has recently deleted, or "".
 func (s *State) RemovedBy(request task.RequestID) task.JobID {
 	a, _ := s.Removals.Requests.find(request, s.Uptime)
 	return a.Job
 }
 
-// repeatedSubmit returns the job that an earlier request with this id has submitted. It may have been deleted since.
+// repeatedSubmit reports whether a submit with this request id was already applied, and returns the id of its job. The job may have been deleted
+// since.
 func (s *State) repeatedSubmit(request task.RequestID) (_ task.JobID, repeated bool) {
 	if seq, ok := s.Jobs.byRequest[request]; ok && request != "" {
 		return s.Jobs.BySeq(seq).ID, true
@@ -232,7 +239,8 @@ func (s *State) repeatedSubmit(request task.RequestID) (_ task.JobID, repeated b
 	return a.Job, ok
 }
 
-// deleteEarly deletes a finished job, although a client may still repeat its submit.
+// deleteEarly deletes a finished job before its retention has ended. If a client may still resend the job's submit, it keeps the request id, so
+// that the duplicate creates no second job.
 func (s *State) deleteEarly(j *Job) {
 	if j.justSubmitted(s.Uptime) {
 		s.Removals.Submits.add(j.Request, j.ID, s.Uptime)
@@ -266,8 +274,8 @@ func (j *Job) eachFile(f func(task.Sum)) {
 	}
 }
 
-// RemovedFiles returns the files of the jobs that were removed after Removals.Count was since. It leaves out those that a stored job or
-// schedule has too, even if that job has ended: a person may retry it, or fetch its results again.
+// RemovedFiles returns the files of the jobs that users have removed since Removals.Count had the value since. It omits files that a stored job or
+// schedule also refers to, even if that job has ended: a user may retry the job, or fetch its results again.
 func (s *State) RemovedFiles(since uint64) (files []RemovedFile) {
 	newest := map[task.Sum]uint64{}
 	for _, f := range s.Removals.Files {
@@ -294,8 +302,8 @@ func (s *State) RemovedFiles(since uint64) (files []RemovedFile) {
 // NewestFence returns the highest fence that was granted.
 func (s *State) NewestFence() task.Fence { return s.Cluster.newestFence() }
 
-// ForgottenFences returns those of the fences that were granted, but that no stored job has. Nobody can ask for the output of their attempts,
-// now or later. It looks at every shard.
+// ForgottenFences returns the subset of fences that were granted, but belong to no attempt of a stored job. Nobody can ask for the output of those
+// attempts, now or later. It scans all shards.
 func (s *State) ForgottenFences(fences []task.Fence) []task.Fence {
 	known := make(map[task.Fence]bool, len(fences))
 	for _, f := range fences {
@@ -328,7 +336,8 @@ func (s *State) ForgottenFences(fences []task.Fence) []task.Fence {
 	return without(fences, func(f task.Fence) bool { return known[f] })
 }
 
-// Orphans returns those of the files that no stored job, schedule or upgrade has. Nobody can fetch them, and no retry needs them.
+// Orphans returns the subset of the checksums that no stored job, schedule or upgrade refers to. Nobody can fetch those files, and no retry needs
+// them.
 func (s *State) Orphans(sums []task.Sum) []task.Sum {
 	if len(sums) == 0 {
 		return nil

@@ -10,6 +10,8 @@ import (
 	"lanjobs/task"
 )
 
+// This file stores schedules, and creates, updates, pauses and removes them. runs.go starts their runs.
+
 // Schedule is a job that runs again and again, once at a set time, or after another job. Other packages must not modify it.
 type Schedule struct {
 	Name    string
@@ -36,7 +38,7 @@ type Schedule struct {
 	Waiting   *Occurrence // the queued run that starts when the current one ends, or nil
 }
 
-// Revision returns a text that changes whenever the schedule gets another spec.
+// Revision returns a hash of the schedule's spec. Like an ETag, it detects concurrent edits (SubmitJob.Replaces).
 func (sc *Schedule) Revision() string {
 	sum := sha256.Sum256([]byte(sc.Spec.JSON))
 	return fmt.Sprintf("%x", sum[:12])
@@ -61,16 +63,16 @@ type Schedules struct {
 
 	// The following fields are not stored in snapshots.
 	runs    runLists     // the unfinished jobs, except those in retries
-	retries runLists     // the jobs that await their turn
+	retries runLists     // the retried jobs that wait for another run to end (Job.AwaitsTurn)
 	ended   []string     // names of the schedules whose job was ended by the current command
 	stopped []task.JobID // the launchers that the current command has cancelled or ended
-	changes uint64
+	changes uint64       // see Changes
 
 	followers map[string][]string // sorted names of the schedules that run after each job name
-	triggers  []followerTrigger   // the successes of the current command whose followers have not started yet
+	triggers  []followerTrigger   // the jobs that the current command has ended and whose followers have not started yet
 }
 
-// index rebuilds what is not stored. The caller must then add the unfinished runs.
+// index rebuilds the follower index, and empties the lists of runs and retries. The caller must then add the unfinished jobs.
 func (ss *Schedules) index() {
 	ss.runs = runLists{}
 	ss.retries = runLists{}
@@ -106,7 +108,7 @@ func (ss *Schedules) write(i int) *Schedule {
 	return &clone
 }
 
-// runLists has the sorted sequence numbers of some jobs of each schedule. It has no empty list.
+// runLists maps the name of a schedule to sorted sequence numbers of its jobs. Empty lists are deleted from the map.
 type runLists map[string][]int
 
 func (lists runLists) add(j *Job) {
@@ -124,7 +126,7 @@ func (lists runLists) remove(j *Job) {
 	}
 }
 
-// listOf returns the lists to which an unfinished job of a schedule belongs.
+// listOf returns the map that tracks an unfinished job of a schedule: retries if the job awaits its turn, and otherwise runs.
 func (ss *Schedules) listOf(j *Job) runLists {
 	if j.AwaitsTurn() {
 		return ss.retries
@@ -132,7 +134,7 @@ func (ss *Schedules) listOf(j *Job) runLists {
 	return ss.runs
 }
 
-// removeFinishedRun removes a job from the unfinished runs of its schedule.
+// removeFinishedRun removes a job from the unfinished runs of its schedule, and queues the schedule for startWaitingRuns.
 func (ss *Schedules) removeFinishedRun(j *Job) {
 	ss.listOf(j).remove(j)
 	ss.ended = append(ss.ended, j.Schedule)
@@ -197,7 +199,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	return Result{Schedule: spec.Name, Existed: true}
 }
 
-// checkRevision refuses an edit of a schedule that was changed or removed after the editor had read it.
+// checkRevision returns an error if the command edits a schedule (Replaces is set) that was changed or removed after the client read it.
 func (c *SubmitJob) checkRevision(s *State, name string) *task.Problem {
 	sc := s.Schedules.Get(name)
 	switch {

@@ -11,6 +11,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+// This file deduplicates work across jobs by shard_key: a shard whose key has already succeeded is skipped. Backlogs and exemptions, further down,
+// keep such a skip from hiding unfinished work or spreading a tolerated failure.
+
 // Keys holds the deduplication keys of shards that have succeeded. A key is kept even after its job is deleted.
 type Keys struct {
 	table    cow.Array[keyRecord] // the keys in the order in which their shards succeeded
@@ -73,6 +76,7 @@ func (ks *Keys) add(key string, job task.JobID, uptime, window task.Millis) {
 	ks.table.Push(p)
 }
 
+// remove deletes a key with its backlogs, if it is stored.
 func (ks *Keys) remove(key string) {
 	if i, known := ks.at[key]; known {
 		ks.weight -= ks.table.At(i).weight()
@@ -88,7 +92,7 @@ func (ks *Keys) removeIfOwnedBy(key string, job task.JobID) {
 	}
 }
 
-// purge deletes expired shard deduplication keys.
+// purge deletes up to maxPurgedPerEntry expired keys.
 func (ks *Keys) purge(uptime task.Millis) {
 	for n := 0; n < maxPurgedPerEntry; {
 		e, due := ks.expiries.Take(int64(uptime))
@@ -122,6 +126,7 @@ func (ks *Keys) index() {
 	}
 }
 
+// indexOne adds the record at a table index to the lookup map, the weight and the expiry timers.
 func (ks *Keys) indexOne(place int, p *keyRecord) {
 	ks.at[p.Key] = place
 	ks.weight += p.weight()
@@ -163,13 +168,13 @@ func (e stageEdit) skipDoneShards() {
 	g.flush(e)
 }
 
-// skipGroup collects skipped shards for a single audit event. They were skipped because the same earlier job had already done
-// their work.
+// skipGroup batches consecutive shards that were skipped because of the same earlier job into one audit event.
 type skipGroup struct {
 	by     task.JobID
 	shards []int
 }
 
+// add adds a shard whose work the job by has done. It flushes the group first if the group is about another job.
 func (g *skipGroup) add(e stageEdit, shard int, by task.JobID) {
 	if by != g.by {
 		g.flush(e)
@@ -177,6 +182,7 @@ func (g *skipGroup) add(e stageEdit, shard int, by task.JobID) {
 	g.by, g.shards = by, append(g.shards, shard)
 }
 
+// flush emits the audit event for the collected shards, if there are any, and empties the group.
 func (g *skipGroup) flush(e stageEdit) {
 	if len(g.shards) > 0 {
 		e.emit(task.EventShardSkip, task.Event{Shards: task.FormatRanges(g.shards), Reason: "the same shard_key succeeded in job " + string(g.by)})
@@ -184,20 +190,20 @@ func (g *skipGroup) flush(e stageEdit) {
 	g.shards = nil
 }
 
-// This file keeps shard_key from hiding unfinished work. A skipped shard normally gives a shards.from stage no items, because the job that
-// ran the shard has also run those items. If that job ends before it has finished them, they are stored with the shard's key as its backlog.
-// The next job that skips the shard takes them over.
+// Backlogs keep shard_key from hiding unfinished work. A skipped shard normally gives a shards.from stage no items, because the job that ran the
+// shard has also run those items. If that job ends before it has finished them, they are stored with the shard's key as its backlog. The next job
+// that skips the shard takes them over.
 
 // keepingBacklogs is the feature that keys have backlogs, and that a shards.from stage succeeds if all shards before it were skipped.
 var keepingBacklogs = task.Feature{Level: 11}
 
-// backlog holds the lines of a shard's output that a later stage has not finished. It stays when it has become empty, so that a retry of
-// an old job does not repeat them.
+// backlog holds the lines of a shard's output that a later stage has not finished. Each line is an item of that stage. An empty backlog is kept,
+// so that a retry of an old job does not repeat the lines.
 type backlog struct {
 	Stage string     // the name of the later stage
-	Job   task.JobID // the last job that has had the lines. No other job gets them while it runs
+	Job   task.JobID // the owner: the last job that took the lines. No other job gets them while it runs
 	Lines string
-	// The jobs that have lost the lines to a later one have a Job.Seq from FormerStart up to FormerEnd, which is not included.
+	// The former owners, from which a later job has taken the lines, have a Job.Seq in the half-open range [FormerStart, FormerEnd).
 	FormerStart, FormerEnd int
 
 	Excuses []exemption `wire:"later"` // one for each line; level 12
@@ -210,6 +216,7 @@ func (b backlog) weight() int64 {
 // backlogs holds the backlogs of one key. It is never changed, because snapshots share it.
 type backlogs struct{ List []backlog }
 
+// all returns the list of backlogs. bs may be nil.
 func (bs *backlogs) all() []backlog {
 	if bs == nil {
 		return nil
@@ -217,7 +224,7 @@ func (bs *backlogs) all() []backlog {
 	return bs.List
 }
 
-// backlog returns the backlog of a key for a later stage.
+// backlog returns the backlog that an unexpired key has for the later stage with the given name, and whether there is one.
 func (ks *Keys) backlog(key, stage string, uptime task.Millis) (b backlog, exists bool) {
 	if ks.find(key, uptime) == "" {
 		return backlog{}, false
@@ -252,7 +259,8 @@ func (ks *Keys) level() (level int) {
 	return level
 }
 
-// takeBacklog adds the lines that a skipped shard of the earlier stage gives this stage to its list.
+// takeBacklog appends the lines of a skipped shard's backlog to list, the items of this stage, and makes this job the backlog's owner. It does
+// nothing while another unfinished job owns the backlog. finder is nil below the level of exemptingItems.
 func (e stageEdit) takeBacklog(key string, list *exemptionList, finder *exemptionFinder) {
 	b, _ := e.s.Keys.backlog(key, e.spec.Name, e.s.Uptime)
 	if b.Lines == "" {
@@ -264,12 +272,12 @@ func (e stageEdit) takeBacklog(key string, list *exemptionList, finder *exemptio
 		return
 	}
 	items := splitItems(b.Lines)
-	excuses := finder.ofBacklog(key, b)
+	exemptions := finder.ofBacklog(key, b)
 	for _, item := range items {
-		list.add(excuses[item], item)
+		list.add(exemptions[item], item)
 	}
 	if finder != nil { // a backlog of level 11 is about to forget the job that may have tolerated its lines
-		b.Excuses = task.Map(items, func(item string) exemption { return excuses[item] })
+		b.Excuses = task.Map(items, func(item string) exemption { return exemptions[item] })
 	}
 	if holder != nil && b.Job != e.j.ID {
 		b.addFormerOwner(holder.Seq)
@@ -278,6 +286,7 @@ func (e stageEdit) takeBacklog(key string, list *exemptionList, finder *exemptio
 	e.s.Keys.setBacklog(key, b)
 }
 
+// addFormerOwner widens the range of former owners to include the job with the sequence number seq.
 func (b *backlog) addFormerOwner(seq int) {
 	if b.FormerEnd == 0 || seq < b.FormerStart {
 		b.FormerStart = seq
@@ -315,7 +324,8 @@ func (c *RetryJob) checkBacklogs(s *State, j *Job, plan []retryExtent) *task.Pro
 	return nil
 }
 
-// backlogSuccessors returns the job that has taken over each backlog of a job's shards.from stage, as far as one has.
+// backlogSuccessors returns the jobs that have taken over backlogs from j's shards.from stage with the index later. It has one entry for each such
+// backlog, so it may repeat a job.
 func (s *State) backlogSuccessors(j *Job, later int) (takers []task.JobID) {
 	spec := &j.Spec.Stages[later]
 	from, _ := shardSource(&j.Spec.Spec, spec)
@@ -329,7 +339,8 @@ func (s *State) backlogSuccessors(j *Job, later int) (takers []task.JobID) {
 	return takers
 }
 
-// updateBacklogs notes with each key of an ended job which lines of its shard are unfinished.
+// updateBacklogs runs when a job ends. For each successful shard with a key, it stores the output lines that the job's shards.from stages have not
+// finished as the key's backlogs.
 func (e jobEdit) updateBacklogs() {
 	for later := range e.j.Stages {
 		spec := &e.j.Spec.Stages[later]
@@ -351,7 +362,8 @@ func (e jobEdit) updateBacklogs() {
 	}
 }
 
-// updateBacklog stores the unfinished lines of one key for a later stage.
+// updateBacklog stores lines as the backlog of one key for the stage with the index later. If the ledger has no space for a new backlog, it
+// deletes the key instead, so that the shard runs again.
 func (e jobEdit) updateBacklog(key string, later int, lines []string, finder *exemptionFinder) {
 	keys, stage := &e.s.Keys, e.j.Spec.Stages[later].Name
 	b, exists := keys.backlog(key, stage, e.s.Uptime)
@@ -373,7 +385,8 @@ func (e jobEdit) updateBacklog(key string, later int, lines []string, finder *ex
 	keys.setBacklog(key, b)
 }
 
-// finishedItems returns the items of a shards.from stage that have succeeded, together with all items that further stages get from them.
+// finishedItems maps each item of a shards.from stage to whether it is finished. An item is finished if its shard has succeeded and, recursively,
+// all items that later stages get from that shard are finished.
 func (s *State) finishedItems(j *Job, stage int) map[string]bool {
 	st := &j.Stages[stage]
 	isFinished := make([]bool, st.Len())
@@ -396,7 +409,8 @@ func (s *State) finishedItems(j *Job, stage int) map[string]bool {
 	return finished
 }
 
-// unfinishedItems returns the items that a successful shard gives a later stage, except those in finished.
+// unfinishedItems returns the items that a successful shard feeds to the shards.from stage with the index later, except those that are true in
+// finished. shard is an index into the source stage. If the shard's key has a backlog, its lines are the items.
 func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bool) []string {
 	spec, st := &j.Spec.Stages[later], &j.Stages[later]
 	from, output := shardSource(&j.Spec.Spec, spec)
@@ -406,7 +420,7 @@ func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bo
 	switch {
 	case hasBacklog:
 		items = splitItems(b.Lines)
-	case st.State == task.StageSkipped && !st.Broken: // it is for a failure, and there was none
+	case st.State == task.StageSkipped && !st.Broken: // the stage runs only after a failure, and there was none
 	case output == "":
 		items = task.Map(sh.Results(), func(f task.File) string { return f.Name })
 	default:
@@ -432,22 +446,22 @@ func (j *Job) itemsOfShard(stage, shard int) []string {
 	return j.Items(stage)[r.Start:r.End]
 }
 
-// This file keeps a failure that success.at_least has tolerated from failing later jobs. The item stays in the backlog of its key and runs
-// again, but with an excuse: it counts only if it succeeds. Otherwise one dead link among two new ones would fail every night's job.
+// Exemptions keep a failure that success.at_least has tolerated from failing later jobs. The item stays in the backlog of its key and runs again,
+// but is exempt: it counts only if it succeeds. Otherwise one dead link among two new ones would fail every night's job.
 
-// exemptingItems is the feature that backlogs and stages store excuses.
+// exemptingItems is the feature that backlogs and stages store exemptions.
 var exemptingItems = task.Feature{Level: 12}
 
-// exemption says which failures of an item do not count. Each value includes the one before. The numbers are stored.
+// exemption says which failures of an item do not count against success.at_least. Each value includes the one before. The numbers are stored.
 type exemption uint8
 
 const (
 	notExempt        exemption = iota
-	exemptHere                 // this stage has tolerated its failure
-	exemptDownstream           // it has succeeded here, and runs again only for a tolerated failure in a later stage. Its own items inherit this
+	exemptHere                 // this stage has tolerated the item's failure in an earlier job
+	exemptDownstream           // the item has succeeded here, and reruns only for a tolerated failure in a later stage; the items that it produces inherit this
 )
 
-// exemptionList is the list of a shards.from stage, with an excuse for each item.
+// exemptionList collects the items of a shards.from stage, with an exemption for each item.
 type exemptionList struct {
 	items      []string
 	exemptions []exemption
@@ -460,7 +474,7 @@ func (l *exemptionList) add(x exemption, items ...string) {
 	}
 }
 
-// storedExemptions returns the value for Stage.Excuses.
+// storedExemptions returns the exemptions to store in the Stage, or nil if no item is exempt.
 func (l *exemptionList) storedExemptions() []exemption {
 	if len(l.exemptions) == 0 || slices.Max(l.exemptions) == notExempt {
 		return nil
@@ -468,7 +482,7 @@ func (l *exemptionList) storedExemptions() []exemption {
 	return l.exemptions
 }
 
-// exemptionsOfShard returns the excuses of a shard's items, or nil if its stage has none.
+// exemptionsOfShard returns the exemption of each of a shard's items, or nil if its stage has none.
 func (j *Job) exemptionsOfShard(stage, shard int) []exemption {
 	all := j.Stages[stage].Excuses
 	if len(all) == 0 {
@@ -481,7 +495,7 @@ func (j *Job) exemptionsOfShard(stage, shard int) []exemption {
 	return all[r.Start:r.End]
 }
 
-// exemptItemCount counts the items of a shard whose failure does not count.
+// exemptItemCount returns the number of a shard's items whose failure does not count against success.at_least.
 func (j *Job) exemptItemCount(stage, shard int) (n int64) {
 	for _, x := range j.exemptionsOfShard(stage, shard) {
 		if x != notExempt {
@@ -491,8 +505,8 @@ func (j *Job) exemptItemCount(stage, shard int) (n int64) {
 	return n
 }
 
-// inheritedExemption returns the excuse of the items that a shard gives a later stage. A batch does not say which of its items has made a line, so
-// all of them must pass one on.
+// inheritedExemption returns the exemption that a later stage's items inherit from the shard that produced them. It is exemptDownstream only if
+// all of the shard's items are, because a batch does not record which item has produced a line.
 func (j *Job) inheritedExemption(stage, shard int) exemption {
 	own := j.exemptionsOfShard(stage, shard)
 	if len(own) > 0 && slices.Min(own) == exemptDownstream {
@@ -501,7 +515,7 @@ func (j *Job) inheritedExemption(stage, shard int) exemption {
 	return notExempt
 }
 
-// exemptionFinder finds the excuses of backlogs. It reads each stage once, however many keys there are.
+// exemptionFinder computes the exemptions of the items in backlogs. It caches them for each stage, so that it scans a stage only once.
 type exemptionFinder struct {
 	s     *State
 	cache map[stageOfJob]map[string]exemption
@@ -512,7 +526,7 @@ type stageOfJob struct {
 	stage string
 }
 
-// newExemptionFinder returns nil below the level of exemptingItems.
+// newExemptionFinder returns a finder with an empty cache, or nil if a member is too old for exemptingItems.
 func (s *State) newExemptionFinder() *exemptionFinder {
 	if !s.Nodes.allHave(exemptingItems) {
 		return nil
@@ -520,25 +534,26 @@ func (s *State) newExemptionFinder() *exemptionFinder {
 	return &exemptionFinder{s, map[stageOfJob]map[string]exemption{}}
 }
 
-// ofBacklog returns the excuses of a key's backlog, by item. Level 11 has stored none, so the first and the last job that have had its lines
-// are asked, if they still exist.
+// ofBacklog returns the exemption of each item in a key's backlog. Level 11 stored none, so they are then computed from the backlog's first and
+// last owner, if those jobs still exist. f may be nil.
 func (f *exemptionFinder) ofBacklog(key string, b backlog) map[string]exemption {
 	if f == nil || b.Lines == "" {
 		return nil
 	}
-	excuses := map[string]exemption{}
+	exemptions := map[string]exemption{}
 	first := f.s.Keys.find(key, f.s.Uptime)
 	for i, item := range splitItems(b.Lines) {
 		if i < len(b.Excuses) {
-			excuses[item] = b.Excuses[i]
+			exemptions[item] = b.Excuses[i]
 		} else {
-			excuses[item] = max(f.byItem(first, b.Stage)[item], f.byItem(b.Job, b.Stage)[item])
+			exemptions[item] = max(f.byItem(first, b.Stage)[item], f.byItem(b.Job, b.Stage)[item])
 		}
 	}
-	return excuses
+	return exemptions
 }
 
-// afterJob returns the value for backlog.Excuses, when a job has ended and some lines of a backlog are left.
+// afterJob returns the exemptions to store with backlog b after a job has ended, one for each line in left, the lines still unfinished. Each is
+// the higher of the line's earlier exemption and the one from this job. f may be nil.
 func (f *exemptionFinder) afterJob(job task.JobID, key string, b backlog, left []string) []exemption {
 	if f == nil || len(left) == 0 {
 		return nil
@@ -548,7 +563,8 @@ func (f *exemptionFinder) afterJob(job task.JobID, key string, b backlog, left [
 	return task.Map(left, func(item string) exemption { return max(old[item], earned[item]) })
 }
 
-// byItem returns the excuses that a stage of a job gives its unfinished items, by item. A job that is deleted gives none.
+// byItem returns the exemption that each item gets from its outcome in the named shards.from stage of a job. An item that occurs twice gets the
+// lower one. The result is cached, and is nil if the job was deleted.
 func (f *exemptionFinder) byItem(job task.JobID, name string) map[string]exemption {
 	earned, isKnown := f.cache[stageOfJob{job, name}]
 	j := f.s.Jobs.Get(job)
@@ -572,8 +588,8 @@ func (f *exemptionFinder) byItem(job task.JobID, name string) map[string]exempti
 	return earned
 }
 
-// byShard returns the excuse that each shard of a stage has earned. A successful one needs an excuse for all that later stages have
-// not finished of it.
+// byShard returns the exemption that each shard of a stage gets from its outcome. An unsuccessful shard of a partial stage is exemptHere. A
+// successful shard is exemptDownstream, provided that all its unfinished items in later stages are exempt.
 func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 	st := &j.Stages[stage]
 	earned := make([]exemption, st.Len())
@@ -586,8 +602,8 @@ func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 	}
 	for _, later := range j.stagesFedBy(stage) {
 		finished := f.s.finishedItems(j, later)
-		excuses := f.byItem(j.ID, j.Spec.Stages[later].Name)
-		counts := func(item string) bool { return excuses[item] == notExempt }
+		exemptions := f.byItem(j.ID, j.Spec.Stages[later].Name)
+		counts := func(item string) bool { return exemptions[item] == notExempt }
 		for k := range earned {
 			if earned[k] == exemptDownstream && slices.ContainsFunc(f.s.unfinishedItems(j, later, k, finished), counts) {
 				earned[k] = notExempt

@@ -4,14 +4,14 @@ import (
 	"slices"
 )
 
-// Snapshots and readers share the slices of the replicated state. The functions in this file therefore never modify their input.
+// This file has copy-on-write helpers for slices. They never modify their input, because snapshots and readers share the slices of the state.
 
 // appendBounded appends v to a list and drops the oldest elements above the limit.
 func appendBounded[T any](list []T, v T, limit int) []T {
 	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
 }
 
-// withUpdated returns a copy of a list in which the record at index i is replaced by a changed copy.
+// withUpdated returns a copy of list in which the record at index i is replaced by a copy that change has modified.
 func withUpdated[T any](list []*T, i int, change func(*T)) []*T {
 	list = slices.Clone(list)
 	list[i] = new(*list[i])

@@ -13,7 +13,9 @@ import (
 	"lanjobs/task/policy/speed"
 )
 
-// specs stores each distinct job spec once, for all jobs and schedules that use it.
+// This file decodes, validates and interns job specs, and reassembles a large spec that arrives in several log entries.
+
+// specs interns job specs: it stores each distinct spec once, with a reference count, for all jobs and schedules that use it.
 type specs struct {
 	byJSON map[string]*Spec
 	weight int64
@@ -28,13 +30,14 @@ type Spec struct {
 	needs         [][]int        // per stage, the indexes of the stages that it needs
 	orders        []*ready.Order // the order in which each stage's shards are granted; nil means by shard number
 	speedKeys     []speed.Key    // of each stage
-	newestFeature task.Feature
+	newestFeature task.Feature   // the feature of the highest level that the spec uses
 	size          int64
 	users         int // number of jobs and schedules that use the spec
 }
 
 func (sp *Spec) queueName() string { return cmp.Or(sp.Queue, task.DefaultQueue) }
 
+// index recomputes the total weight and size of the stored specs.
 func (ss *specs) index() {
 	ss.weight, ss.size = 0, 0
 	for _, sp := range ss.byJSON {
@@ -43,7 +46,7 @@ func (ss *specs) index() {
 	}
 }
 
-// use and drop count the references to a job spec. Dropping the last one deletes the spec.
+// use increments the reference count of a spec. The first reference stores the spec.
 func (ss *specs) use(sp *Spec) {
 	sp.users++
 	if sp.users == 1 {
@@ -53,6 +56,7 @@ func (ss *specs) use(sp *Spec) {
 	}
 }
 
+// drop decrements the reference count of a spec. Dropping the last reference deletes the spec.
 func (ss *specs) drop(sp *Spec) {
 	sp.users--
 	if sp.users == 0 {
@@ -62,7 +66,7 @@ func (ss *specs) drop(sp *Spec) {
 	}
 }
 
-// intern decodes a job spec from JSON. If an identical spec is already stored, it returns that one.
+// intern returns the stored spec with exactly this JSON, or else decodes and validates a new one. A new spec is stored only by use.
 func (ss *specs) intern(data string, digest []byte) (*Spec, *task.Problem) {
 	if len(data) > task.MaxListBytes {
 		return nil, task.NewProblem(task.ErrTooLarge, "the job is larger than "+itoa(task.MaxListBytes)+" bytes", "")
@@ -77,6 +81,7 @@ func (ss *specs) intern(data string, digest []byte) (*Spec, *task.Problem) {
 	return sp, nil
 }
 
+// newSpec decodes and validates a spec from its JSON text. The second result describes what is wrong, or is "".
 func newSpec(text, digest string) (*Spec, string) {
 	decoded, err := task.DecodeSpec(text, decodeSpec)
 	if err != nil {
@@ -90,6 +95,7 @@ func newSpec(text, digest string) (*Spec, string) {
 	return sp, ""
 }
 
+// decodeSpec unmarshals a spec. For large input it counts the stages first, and refuses too many.
 func decodeSpec(data []byte, into *task.Spec) error {
 	if len(data) > largeSpec {
 		var outline struct{ Stages stageCount }
@@ -152,6 +158,7 @@ func checkSpec(sp *task.Spec) string {
 	return ""
 }
 
+// checkStage is checkSpec for the stage with index i. It describes the first invalid setting, or returns "".
 func checkStage(sp *task.Spec, i int) string {
 	st := &sp.Stages[i]
 	retry := &st.Retry
@@ -200,7 +207,7 @@ func checkStage(sp *task.Spec, i int) string {
 	return cmp.Or(checkShards(sp, i), checkFiles(sp, i), checkUndoes(sp, i))
 }
 
-// mayHaveBatches reports whether a stage has a list whose items may share a shard.
+// mayHaveBatches reports whether a stage may group its items into batches: it needs a list of items, and neither shard_key nor weights.
 func mayHaveBatches(st *task.StageSpec) bool {
 	hasList := len(st.Items) > 0 || st.ShardsFrom != ""
 	return hasList && st.ShardKey == "" && len(st.Weights) == 0
@@ -210,7 +217,7 @@ func knownOnSleep(v task.OnSleep) bool {
 	return v == "" || v == task.OnSleepRelease || v == task.OnSleepKeep || v == task.OnSleepFinish
 }
 
-// checkUndoes validates the preparations that a cleanup stage takes back.
+// checkUndoes describes what is wrong with the undoes setting of stage i, or returns "". It may name only stages that stage i depends on.
 func checkUndoes(sp *task.Spec, i int) string {
 	if len(sp.Stages[i].Undoes) > i {
 		return "undoes lists more stages than are defined before this one"
@@ -228,6 +235,7 @@ func exceeds32Bits(n int) bool { return n < math.MinInt32 || n > math.MaxInt32 }
 
 func badDuration(m task.Millis) bool { return m < 0 || m > maxDuration }
 
+// outOfRange reports whether n is negative or greater than most.
 func outOfRange(n, most int) bool { return n < 0 || n > most }
 
 // hasDynamicShards reports whether a stage's shards are created when the stage starts, rather than when the job is submitted.
@@ -249,7 +257,8 @@ func (sp *Spec) derive() {
 	}
 }
 
-// shardSource parses a stage's shards_from setting into a stage index and an output name.
+// shardSource parses a stage's shards_from setting into the index of the source stage and the name of its output. The name is "" if the shards
+// come from the source's result files.
 func shardSource(sp *task.Spec, st *task.StageSpec) (stage int, output string) {
 	name, output, _ := strings.Cut(st.ShardsFrom, ".")
 	return sp.Stage(name), output
@@ -297,7 +306,7 @@ func hasValidRange(st *task.StageSpec) bool {
 	return inBounds && r.Start < r.End && r.Shards() == int64(st.Shards)
 }
 
-// dependsOn reports whether a stage depends on another one, directly or indirectly. A stage may only need stages listed before it.
+// dependsOn reports whether stage i depends on the stage other, directly or indirectly. A stage may only need stages listed before it.
 func dependsOn(sp *task.Spec, i, other int) bool {
 	reached := make([]bool, i+1)
 	reached[i] = true
@@ -361,7 +370,8 @@ func checkFiles(sp *task.Spec, i int) string {
 // could be renewed, and Raft would give up sending it.
 const partSize = 128 << 10
 
-// specParts is the beginning of a large spec. The pieces are joined only once, because a growing slice would be copied again and again.
+// specParts buffers the pieces of a large spec that have arrived so far. They are joined only once, because a growing slice would be copied
+// repeatedly.
 type specParts struct {
 	pieces []string
 	size   int
@@ -401,7 +411,8 @@ func partsMissing() *task.Problem {
 	return problemf(task.ErrConflict, "Send the job again.", "a part of the job did not arrive. Nothing was changed.")
 }
 
-// takeParts returns the spec of a command, which is either in the command or the size bytes of the stored parts.
+// takeParts returns the JSON of a command's spec. If size is 0, that is own, the spec in the command itself. Otherwise takeParts empties the
+// buffer of parts and returns them joined, or an error unless they have exactly size bytes.
 func (s *State) takeParts(own []byte, size int) (string, *task.Problem) {
 	if size == 0 {
 		return string(own), nil
@@ -414,8 +425,8 @@ func (s *State) takeParts(own []byte, size int) (string, *task.Problem) {
 	return stored.joined(), nil
 }
 
-// SplitIntoParts divides a command with a large spec into the parts of that spec, and a last command that takes them. They must be committed in
-// this order, without another spec's parts between them. It returns no parts for other commands.
+// SplitIntoParts splits a command with a large spec into PutSpecPart commands, and a last command that refers to those parts. They must be
+// committed in this order, without another spec's parts between them. Any other command is returned unchanged, without parts.
 func SplitIntoParts(c Command) (parts []*PutSpecPart, last Command) {
 	var spec []byte
 	switch c := c.(type) {

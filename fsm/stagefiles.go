@@ -9,7 +9,10 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// StageFile is a result of a stage, as a later stage gets it.
+// This file passes files from one stage to the next: it resolves files.from and its name conflicts, and decides which untouched inputs count as
+// results.
+
+// StageFile is a result file together with the stage and shard that produced it.
 type StageFile struct {
 	task.File
 	Stage, Shard int
@@ -29,6 +32,7 @@ func (j *Job) FilesFrom(stage int) []StageFile {
 	return slices.CompactFunc(all, func(a, b StageFile) bool { return a.Name == b.Name })
 }
 
+// byNameMadeFirst orders files by name. For equal names, a file that a task has produced sorts before an untouched input.
 func byNameMadeFirst(a, b StageFile) int {
 	switch {
 	case a.Name != b.Name:
@@ -41,14 +45,14 @@ func byNameMadeFirst(a, b StageFile) int {
 	return -1
 }
 
-// fileClash is a name that two of the stages in a files.from use for different things.
+// fileClash is a name conflict between two of the stages in a files.from: they have different files, or a file and a folder, of one name.
 type fileClash struct {
 	name        string
 	one, other  int  // the stages
 	otherHasDir bool // the other stage has a folder of that name
 }
 
-// findFileClash returns the first fileClash among the stages from which a stage gets files, or nil. It also works for a job that has ended.
+// findFileClash returns the first name conflict among the stages from which a stage gets files, or nil. It also works for a job that has ended.
 func (j *Job) findFileClash(stage int) *fileClash {
 	if len(j.Spec.Stages[stage].MoreFilesFrom) == 0 {
 		return nil
@@ -89,7 +93,7 @@ func folderOf(name string) string {
 // stageFileClash is the Stage.Reason of a stage that has not started because of a fileClash. It is a code: see Job.StageReason.
 const stageFileClash = "file_clash"
 
-// failForClash ends a waiting stage whose tasks cannot get their files.
+// failForClash fails a waiting stage because of a fileClash among its input files, and cancels its pending shards.
 func (e stageEdit) failForClash() {
 	for k := range e.st.Len() {
 		if e.st.At(k).State == task.ShardPending {
@@ -100,7 +104,7 @@ func (e stageEdit) failForClash() {
 	e.setState(task.StageFailed, e.j.StageReason(e.i))
 }
 
-// StageReason returns why a stage has failed, for people. It is "" if the failures of its shards are the only reason.
+// StageReason returns a sentence that tells the user why a stage has ended as it did. It is "" if the failures of its shards are the only reason.
 func (j *Job) StageReason(stage int) string {
 	reason := j.Stages[stage].Reason
 	if reason != stageFileClash {
@@ -118,11 +122,12 @@ func (j *Job) StageReason(stage int) string {
 	return fmt.Sprintf("files.from: the stages %s and %s return different files named %s. Rename one of them, or leave it out of results", one, other, name)
 }
 
-// An untouched input is a file that all tasks of a stage get, that matches the stage's results, and that a task has left as it was. It may be
-// the result of an earlier run, which another task is about to make again. So it conflicts with nothing, and waits in Extra.Untouched until
-// the stage ends. It then joins the results of its shard, unless a task has made a file of its name.
+// Untouched inputs: files that all tasks of a stage get, that match the stage's results patterns, and that a task has left unchanged. Such a file
+// may be the result of an earlier run, which another task is about to produce again. So it conflicts with nothing, and waits in Extra.Untouched
+// until the stage ends. It then joins the results of its shard, unless a task has produced a file of the same name.
 
-// putUntouched adds untouched inputs to those of the attempt.
+// putUntouched adds the command's files to the shard's untouched inputs, except those in KnownUntouched. It returns an error if they exceed a
+// limit.
 func (e shardEdit) putUntouched(c *PutResults) *task.Problem {
 	old := e.sh.extra().Untouched
 	known := e.st.KnownUntouched()
@@ -144,8 +149,9 @@ func (e shardEdit) putUntouched(c *PutResults) *task.Problem {
 	return nil
 }
 
-// KnownUntouched returns the checksums, by name, of the untouched inputs that further shards need not list. There are none until the lists
-// of the stage are full. From then on each file is listed about once, so that N shards with N old results do not store N times N.
+// KnownUntouched returns the checksums, by name, of the untouched inputs that the stage has already recorded, so that further shards need not list
+// them. It returns nil until the stage stores task.MaxFiles entries. From then on each file is listed about once, so that N shards with N old
+// results do not store N² entries.
 func (st *Stage) KnownUntouched() map[string]task.Sum {
 	if st.results.untouched < task.MaxFiles {
 		return nil
@@ -182,7 +188,8 @@ func (sh *Shard) IsUntouched(name string) bool {
 	return found
 }
 
-// addUntouchedToResults adds the untouched inputs to the results of a stage that ends, except for those that it withholds (withheld.go).
+// addUntouchedToResults runs when a stage ends, and adds the untouched inputs of its successful shards to their results. It omits an input if a
+// task has produced a file of that name, a later attempt had other content, or withholdFilter rejects it.
 func (e stageEdit) addUntouchedToResults() {
 	if e.st.results.untouched == 0 {
 		return
@@ -212,7 +219,7 @@ func (e stageEdit) removeUntouchedFromResults() {
 	}
 }
 
-// withoutNamesOf returns the files whose names a sorted list does not have, or nil.
+// withoutNamesOf returns the files whose names do not occur in others, or nil. others must be sorted by name.
 func withoutNamesOf(files, others []task.File) (rest []task.File) {
 	for _, f := range files {
 		if _, found := FindFile(others, f.Name); !found {
@@ -222,9 +229,9 @@ func withoutNamesOf(files, others []task.File) (rest []task.File) {
 	return rest
 }
 
-// FinalUntouched returns a function that reports whether an untouched input of a stage is a final result of the job. It is not final if
-// another stage with final results has made a file of its name, or has not ended. If such a stage has failed, it may have been about to make
-// one. Then only a file that the results name without a wildcard is final.
+// FinalUntouched returns a predicate that reports whether the named untouched input of a stage counts as a final result of the job. It does not
+// count if another stage with final results has produced a file of that name, or has not ended. If such a stage has failed, it may have been about
+// to produce the file; then only a file that the results setting names without a wildcard counts.
 func (j *Job) FinalUntouched(stage int) func(name string) bool {
 	isMade := map[string]bool{}
 	hasFailed := false
@@ -245,7 +252,7 @@ func (j *Job) FinalUntouched(stage int) func(name string) bool {
 	}
 }
 
-// eachMade calls visit with the results of the stage that are no untouched inputs. It may repeat a file.
+// eachMade calls visit for each result file that the stage's tasks have produced, which excludes untouched inputs. It may repeat a file.
 func (st *Stage) eachMade(visit func(task.File)) {
 	for k := range st.Len() {
 		sh := st.At(k)
@@ -260,24 +267,26 @@ func (j *Job) storesUntouched() bool {
 	return j.hasShard(func(sh *Shard) bool { return len(sh.extra().Untouched) > 0 })
 }
 
-// This file decides which untouched inputs a stage withholds if some of its shards have not succeeded. Such an input may be the old result of a
-// failed task, which must not arrive as new. Or the stage only passes it on, like the style sheet of a site. What the other tasks have done
-// tells the two apart.
+// Withholding: if some shards of a stage have not succeeded, an untouched input may be the stale result of a failed task, which must not be
+// delivered as new. Or the stage only passes it on, like the style sheet of a site. A heuristic tells the two apart by what the successful tasks
+// have done.
 
-// withholdingSelectively is the feature that a partial stage withholds only what looks like the result of a single task, and names it.
+// withholdingSelectively is the feature that a partial stage withholds only the inputs that look like the result of a single task, and names them
+// in a warning.
 var withholdingSelectively = task.Feature{Level: 12}
 
-// replacedInputs says where the successful tasks of a stage have replaced inputs.
+// replacedInputs summarizes where the successful tasks of a stage have overwritten input files. It is the evidence for withholdFilter.
 type replacedInputs struct {
 	byAny map[string]bool // the top folders in which a task has replaced an input
 	// bySome has the top folders in which one task has changed an input and another has not. Each task has its own results there.
 	bySome map[string]bool
-	// maybeBySome has the kinds of inputs with less evidence for that: the content has stayed the same, or no other task has succeeded.
+	// maybeBySome has the kinds of files with weaker evidence for per-task results: the rewritten content is the same, or only one task has
+	// succeeded.
 	maybeBySome map[fileKind]bool
 	made        map[fileKind]bool // the kinds of all files that tasks have made
 }
 
-// fileKind is what the results of different tasks usually have in common.
+// fileKind groups files by top folder and extension, which the results of different tasks usually have in common.
 type fileKind struct{ topFolder, extension string }
 
 func kindOfFile(name string) fileKind {
@@ -290,7 +299,7 @@ func topFolder(name string) string {
 	return name[:max(strings.IndexByte(name, '/'), 0)]
 }
 
-// splitFileName returns "a" and ".txt" for in/a.txt.
+// splitFileName splits the base name of a path into stem and extension: it returns "a" and ".txt" for in/a.txt.
 func splitFileName(name string) (stem, extension string) {
 	base := name[strings.LastIndexByte(name, '/')+1:]
 	dot := strings.LastIndexByte(base, '.')
@@ -300,7 +309,8 @@ func splitFileName(name string) (stem, extension string) {
 	return base[:dot], base[dot:]
 }
 
-// findReplacedInputs compares the results of the stage with its inputs. untouched has the checksums of its untouched inputs.
+// findReplacedInputs compares the stage's results with its inputs, and returns where tasks have overwritten inputs. untouched has the checksums of
+// the stage's untouched inputs, by name.
 func (e stageEdit) findReplacedInputs(untouched map[string]task.Sum) replacedInputs {
 	var sent []task.File = slices.Concat(e.j.Spec.Files, e.spec.Files)
 	wasSent := map[string]bool{}
@@ -327,7 +337,8 @@ func (e stageEdit) findReplacedInputs(untouched map[string]task.Sum) replacedInp
 	return r
 }
 
-// successfulTasks counts the shards that have succeeded with an attempt of their own.
+// successfulTasks counts the shards that have succeeded by running themselves: not skipped for their key, and not finished by another shard's
+// attempt.
 func (st *Stage) successfulTasks() (n int) {
 	for k := range st.Len() {
 		sh := st.At(k)
@@ -338,7 +349,8 @@ func (st *Stage) successfulTasks() (n int) {
 	return n
 }
 
-// stemsOfUnsuccessfulShards returns what the results of the unsuccessful shards may be named after: the stems of their items, or else their numbers.
+// stemsOfUnsuccessfulShards returns the set of strings that the results of the unsuccessful shards may be named after: the file name stems of
+// their items, or their shard numbers if the stage has no items.
 func (e stageEdit) stemsOfUnsuccessfulShards() map[string]bool {
 	items := e.j.Items(e.i)
 	stems := map[string]bool{}
@@ -358,8 +370,8 @@ func (e stageEdit) stemsOfUnsuccessfulShards() map[string]bool {
 	return stems
 }
 
-// mentionsAny reports whether a part of a path below its top folder begins or ends with one of some stems, as out/b/index.html and
-// out/small-b.png do with b.
+// mentionsAny reports whether a component of a path below its top folder is one of stems, or begins or ends with one as a separate word. For
+// example, out/b/index.html and out/small-b.png mention b.
 func mentionsAny(name string, stems map[string]bool) bool {
 	var parts []string = strings.Split(strings.TrimPrefix(name, topFolder(name)+"/"), "/")
 	for _, part := range parts {
@@ -377,7 +389,8 @@ func mentionsAny(name string, stems map[string]bool) bool {
 	return false
 }
 
-// withholdFilter returns a function that decides whether an ending stage withholds an untouched input. That function also adds the warning.
+// withholdFilter returns a predicate that reports whether the ending stage must keep the named untouched input out of its results, because it may
+// be the stale result of a failed task. In doubtful cases the predicate also adds a WarnWithheld warning to the job.
 func (e stageEdit) withholdFilter(untouched map[string]task.Sum) (withholds func(name string) bool) {
 	if int(e.st.Counts[task.ShardSucceeded]) == e.st.Len() {
 		return func(string) bool { return false }

@@ -7,7 +7,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// Upgrade names the version that all machines should run. It stays after they have it, for machines that join later. Apply never compares
+// This file holds the state of a rolling upgrade, in which the machines restart with a new program one at a time.
+
+// Upgrade names the version that all machines should run. It is kept after they have upgraded, for machines that join later. Apply never compares
 // versions: package rollout decides which machine is next.
 type Upgrade struct {
 	Version    string // empty if no version is wanted
@@ -15,12 +17,12 @@ type Upgrade struct {
 	HealthyFor task.Millis
 	By         string
 	Since      int64       // Unix milliseconds
-	Turn       task.NodeID // the machine that may restart with the new program; it keeps its turn until it has said how that ended
-	Failed     task.NodeID // the machine that has stopped the upgrade
+	Turn       task.NodeID // the machine that may restart with the new program; it keeps its turn until it reports the outcome
+	Failed     task.NodeID // the machine whose failure has stopped the upgrade
 	Problem    string      // what went wrong there
 }
 
-// Program returns the wanted program for a system. Its sum is empty if there is none.
+// Program returns the new binary for the given system. Its checksum is empty if the upgrade has none for that system.
 func (u *Upgrade) Program(system string) task.Program {
 	if i := slices.IndexFunc(u.Programs, func(p task.Program) bool { return p.System == system }); i >= 0 {
 		return u.Programs[i]
@@ -36,8 +38,8 @@ func (u *Upgrade) level() int {
 	return task.Upgrades.Level
 }
 
-// Upgrading returns the machine that the others must wait for, or nil. They do not wait for one that has announced a sleep. They wait for a
-// silent one, because the new program may be the cause.
+// Upgrading returns the machine whose turn it is to upgrade, for which the others must wait, or nil. It returns nil if that machine has left or
+// announced a sleep. A machine that does not answer still blocks the others, because the new program may be the cause.
 func (s *State) Upgrading() *Node {
 	if n := s.Nodes.Get(s.Cluster.Upgrade.Turn); n != nil && n.Gone == "" && !n.Asleep() {
 		return n
@@ -45,13 +47,13 @@ func (s *State) Upgrading() *Node {
 	return nil
 }
 
-// SetUpgrade sets the wanted version, or cancels the upgrade if Version is empty. It also lets a stopped upgrade go on.
+// SetUpgrade sets the target version, or cancels the upgrade if Version is empty. It also resumes an upgrade that a failure has stopped.
 type SetUpgrade struct {
 	Version    string
 	Programs   []task.Program
 	HealthyFor task.Millis
 	By         string
-	Replaces   string // the wanted version that the sender has seen
+	Replaces   string // the target version that the sender has seen, to detect a concurrent change
 }
 
 // Needs returns the feature of the command.

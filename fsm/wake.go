@@ -6,19 +6,21 @@ import (
 	"lanjobs/task"
 )
 
+// This file tracks the waking of sleeping machines, by Wake-on-LAN or an RTC alarm.
+
 // Wake holds what the cluster knows about waking a machine. Its times are in cluster uptime (State.Uptime). Each start of the node clears it,
 // because the owner may have withdrawn the permission.
 type Wake struct {
 	task.WakeReport
-	Tries   int // how often the leader has sent Wake-on-LAN packets since the machine was last online
-	Tried   task.Millis
+	Tries   int         // how often the leader has sent Wake-on-LAN packets since the machine was last online
+	Tried   task.Millis // when the leader last sent them
 	Settled task.Millis // when the network and the shares should be back after the last waking
 }
 
-// Awaited reports whether the machine still has time to answer the last try to wake it.
+// Awaited reports whether the leader has tried to wake the machine less than task.WakeWait ago, so that it may still come online.
 func (w *Wake) Awaited(uptime task.Millis) bool { return w.Tries > 0 && uptime-w.Tried < task.WakeWait }
 
-// Failed reports whether the machine has answered none of its tries.
+// Failed reports whether all task.WakeTries attempts to wake the machine have timed out.
 func (w *Wake) Failed(uptime task.Millis) bool {
 	return w.Tries > task.WakeTries || w.Tries == task.WakeTries && !w.Awaited(uptime)
 }
@@ -44,6 +46,7 @@ func (c *ReportWake) ChangesState(s *State) bool {
 	return n != nil && n.Gone == "" && n.Incarnation == c.Incarnation && n.Wake.WakeReport != c.sanitized()
 }
 
+// sanitized returns the report as it is stored: with its texts clipped, or empty if waking is not allowed.
 func (c *ReportWake) sanitized() task.WakeReport {
 	r := c.Report
 	if !r.Allowed {
@@ -106,8 +109,8 @@ func (c *NodeWoke) apply(s *State) Result {
 // slowFailure is how long a program may need to give up on a network or share that is missing.
 const slowFailure = 5 * task.Minute
 
-// mayFailFromWaking reports whether an attempt may have failed because its machine had just woken. wait is the time until its network and shares
-// should be back.
+// mayFailFromWaking reports whether the shard's attempt may have failed because it started just after its machine woke, before the network and
+// shares were back. wait is the time left until they should be back.
 func (e shardEdit) mayFailFromWaking() (wait task.Millis, is bool) {
 	settled, took := e.node().Wake.Settled, e.s.Clock.Sub(e.sh.Granted)
 	beganTooEarly := settled > 0 && e.s.Uptime-took < settled

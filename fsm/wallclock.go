@@ -11,7 +11,7 @@ import (
 // This file protects schedules from a wrong wall clock. Every Raft entry carries the leader's wall clock and the measured time
 // since the previous entry. If the wall clock advanced by more than the measured time, somebody set it or the cluster had no
 // leader. Both cases are recorded as a jump. If the clock is later set back, schedules return to the time before the jump, so
-// that no run is lost. Runs that started too early are not repeated (Schedule.Done). rewind.go deals with a clock that was set back wrongly.
+// that no run is lost. Runs that started too early are not repeated (Schedule.Done). Rewind deals with a clock that was set back wrongly.
 
 // ClockStep is the smallest unexplained change of the wall clock that counts as a jump. It is longer than an election.
 const ClockStep = 10 * task.Second
@@ -48,14 +48,14 @@ func (s *State) setWall(wall int64, elapsed task.Millis) {
 	}
 }
 
-// ClockWentBack reports whether the wall clock has been set back since the last Raft entry. If so, schedules wait until a new entry
-// records the change.
+// ClockWentBack reports whether the wall clock has been set back by more than ClockStep since the last log entry. wall is its current reading, and
+// elapsed the measured time since that entry. If so, schedules wait until a new entry records the change.
 func (s *State) ClockWentBack(wall int64, elapsed task.Millis) bool {
 	return task.Millis(s.Wall-wall)+elapsed > ClockStep
 }
 
-// rewindSchedules rewinds the schedules after a wall clock that was ahead has been corrected. The argument is the size of the
-// correction.
+// rewindSchedules moves the schedules' LastDue back after a wall clock that was ahead has been corrected by the duration by. It undoes the
+// recorded forward jumps, newest first, so that the runs which those jumps skipped can still start.
 func (s *State) rewindSchedules(by task.Millis) {
 	steps := slices.Clone(s.steps)
 	var wrong, right int64 // the first wrong reading of the wall clock, and the last correct one
@@ -111,8 +111,8 @@ type Span struct{ From, To int64 }
 // maxSpans limits how many periods of completed runs a schedule remembers. Above the limit, the two oldest periods are merged.
 const maxSpans = 16
 
-// recordRun records that the run planned for the time due has started, so that it is never repeated. before is the time of the previous
-// run, and between is true if runs between the two were dropped.
+// recordRun adds the run planned for the time due to Done, so that it is never repeated. before is the time of the previous run, and between is
+// true if runs between the two were dropped.
 func (sc *Schedule) recordRun(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {
@@ -121,7 +121,7 @@ func (sc *Schedule) recordRun(before, due int64, between bool) {
 	sc.addDone(Span{from, due})
 }
 
-// addDone records a period whose scheduled runs must not be repeated.
+// addDone adds a period to Done, the periods whose runs must not be repeated, and merges it with those that it overlaps.
 func (sc *Schedule) addDone(add Span) {
 	out := make([]Span, 0, len(sc.Done)+1)
 	for _, d := range sc.Done {
@@ -156,14 +156,14 @@ func rfc3339(ms int64) string {
 	return task.Moment(ms).Time().Format("2006-01-02T15:04:05Z")
 }
 
-// When the wall clock is set back, the schedules go back with it (walltime.go), because the clock may have been ahead. But the new time may
-// be the wrong one, as after a boot with an old date. The clock then jumps forward again later, and this file restores the schedules.
-// Otherwise they would catch up on times at which they were paused, had other times or did not exist.
+// Undoing a rewind: when the wall clock is set back, rewindSchedules moves the schedules back with it, because the clock may have been ahead. But
+// the new time may be the wrong one, as after a boot with an old date. The clock then jumps forward again later, and restoreSchedules restores the
+// schedules. Otherwise they would catch up on times at which they were paused, had other times or did not exist.
 
 // rewinding is the level that Cluster.Rewind needs.
 var rewinding = task.Feature{Level: 8}
 
-// Rewind remembers the schedules from before the wall clock went back. It is never modified.
+// Rewind is an undo record: the state of the schedules before the wall clock went back. It is never modified.
 type Rewind struct {
 	From      int64             // the wall clock before it went back, in Unix milliseconds
 	To        int64             // the lowest reading since
@@ -177,7 +177,8 @@ type rewoundSchedule struct {
 	LastNominal      string
 }
 
-// saveRewind stores a Rewind after the wall clock has gone back from the time from. Call it before the schedules go back too.
+// saveRewind stores the schedules' current state in Cluster.Rewind, after the wall clock has gone back from the time from. If the clock was
+// already behind, the earlier record's schedules are kept. Call it before rewindSchedules.
 func (s *State) saveRewind(from int64) {
 	if !s.Nodes.allHave(rewinding) {
 		return
@@ -195,7 +196,8 @@ func (s *State) saveRewind(from int64) {
 	s.Cluster.Rewind = r
 }
 
-// beganAfter reports whether a schedule is known to have been created, changed or resumed after a time. It has missed no run before that.
+// beganAfter reports whether the schedule is known to have been created, changed or resumed after the time wall. If so, it cannot have missed a
+// run before that time.
 func (sc *Schedule) beganAfter(wall int64) bool {
 	hasRunSince := sc.LastNominal != ""
 	return sc.Created > wall || !hasRunSince && sc.LastDue > wall
@@ -204,19 +206,19 @@ func (sc *Schedule) beganAfter(wall int64) bool {
 // maxBehind is how long a wall clock may stay at an old date. After that, the old date is accepted as correct.
 const maxBehind = 30 * task.Day
 
-// isStillBehind reports whether a reading of the wall clock is still before r.From, and has not been so for maxBehind.
+// isStillBehind reports whether the reading wall is still earlier than r.From, and the clock has run at the old date for less than maxBehind.
 func (r *Rewind) isStillBehind(wall int64) bool {
 	return wall < r.From && task.Millis(wall-r.To) < maxBehind
 }
 
-// ClockReturned reports whether the wall clock has jumped forward since the last Raft entry, to the time from which it once went back or beyond.
-// If so, schedules wait until a new entry records the change.
+// ClockReturned reports whether a wall clock that was set back earlier has jumped forward since the last log entry, to at least the time from
+// which it went back. If so, schedules wait until a new entry records the change.
 func (s *State) ClockReturned(wall int64, elapsed task.Millis) bool {
 	r := s.Cluster.Rewind
 	return r != nil && wall >= r.From && task.Millis(wall-s.Wall)-elapsed > ClockStep
 }
 
-// restoreSchedules undoes the step back of the schedules, after the wall clock has returned by a jump of the given size.
+// restoreSchedules undoes rewindSchedules from Cluster.Rewind, after the wall clock has returned by a forward jump of the given size.
 func (s *State) restoreSchedules(jump task.Millis) {
 	r := s.Cluster.Rewind
 	before := r.Schedules

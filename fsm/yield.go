@@ -8,23 +8,25 @@ import (
 	"lanjobs/task"
 )
 
-// Yield holds the rules by which a machine gives way to its owner, and what the machine has last said about them.
+// This file holds the rules by which a machine yields to the person who works at it, and accounts for the time that its tasks are frozen.
+
+// Yield holds the rules by which a machine gives way to its owner, and the status that the machine has last reported about them.
 type Yield struct {
 	Order     task.YieldOrder
 	Confirmed uint64            // the version of Order that the machine follows
-	Causes    []task.YieldCause // why it yields; empty if it works
-	Problem   string            // why it cannot see its programs or its load
+	Causes    []task.YieldCause // why the machine yields; empty if it takes work
+	Problem   string            // why the machine cannot observe its programs or its load
 }
 
 // Yields reports whether a machine gives way to its owner now, so that it gets no new work.
 func (n *Node) Yields() bool { return len(n.Yield.Causes) > 0 }
 
-// UseYield reports whether any machine ever had a rule. Only then can a shard have been frozen.
+// UseYield reports whether any machine has ever had a yield rule. Only then can a shard have been frozen.
 func (ns *Nodes) UseYield() bool {
 	return slices.ContainsFunc(ns.list, func(n *Node) bool { return n.Yield.Order.Version > 0 })
 }
 
-// SetYield changes the rules of a machine. A rule that is empty here stays as it is, unless Clear is set.
+// SetYield changes the yield rules of a machine. A rule that is empty in the command is left unchanged, unless Clear is set.
 type SetYield struct {
 	Node  task.NodeID
 	Clear bool
@@ -70,14 +72,17 @@ func (c *SetYield) apply(s *State) Result {
 	return Result{}
 }
 
+// yieldEntriesWithinLimits reports whether a rule's list of hours or programs is within the limits on count and length.
 func yieldEntriesWithinLimits(entries []string) bool {
 	return len(entries) <= task.MaxYieldEntries && !slices.ContainsFunc(entries, func(e string) bool { return len(e) > task.MaxYieldText })
 }
 
+// withoutRule returns a copy of causes without those that stem from the given rule.
 func withoutRule(causes []task.YieldCause, rule task.YieldRule) []task.YieldCause {
 	return slices.DeleteFunc(slices.Clone(causes), func(c task.YieldCause) bool { return c.Rule == rule })
 }
 
+// rulesText describes yield rules for the audit log.
 func rulesText(r task.YieldRules) string {
 	var parts []string
 	for _, hours := range r.Hours {
@@ -92,7 +97,7 @@ func rulesText(r task.YieldRules) string {
 	return strings.Join(parts, "; ")
 }
 
-// setCauses records why a machine yields, and emits an event if it begins or ceases to.
+// setCauses records why a machine yields, and emits an event if it starts or stops yielding.
 func (s *State) setCauses(n *Node, causes []task.YieldCause, by string) {
 	was := n.Yields()
 	n.Yield.Causes = causes
@@ -107,7 +112,8 @@ func (s *State) setCauses(n *Node, causes []task.YieldCause, by string) {
 	}
 }
 
-// resume ends --for. The machine ignores its other present causes until their rules begin to apply again.
+// resume makes a yielding machine take work again. It ends a timed yield (--for), and suppresses the other current causes until their rules begin
+// to apply anew.
 func (y *Yield) resume() {
 	if len(y.Causes) == 0 {
 		return
@@ -171,11 +177,11 @@ func (c *ReportYield) apply(s *State) Result {
 
 // FrozenTime records for how long a shard was frozen, by the cluster clock.
 type FrozenTime struct {
-	Fence   task.Fence // the attempt that was frozen last
-	On      bool       // it is frozen now
-	Since   task.Instant
-	Attempt task.Millis // how long that attempt was frozen before
-	Earlier task.Millis // how long earlier attempts were frozen
+	Fence   task.Fence   // the attempt that was frozen last
+	On      bool         // true while that attempt is frozen
+	Since   task.Instant // when the current freeze began
+	Attempt task.Millis  // the total of that attempt's finished freezes
+	Earlier task.Millis  // how long earlier attempts were frozen
 }
 
 func (sh *Shard) frozenTime() FrozenTime {
@@ -185,6 +191,7 @@ func (sh *Shard) frozenTime() FrozenTime {
 	return *sh.Extra.FrozenTime
 }
 
+// attemptTotal returns for how long the attempt f.Fence has been frozen in total, including a freeze that still lasts at now.
 func (f FrozenTime) attemptTotal(now task.Instant) task.Millis {
 	if f.On {
 		return f.Attempt + now.Sub(f.Since)
@@ -197,7 +204,7 @@ func (sh *Shard) FrozenSince() (since task.Instant, ok bool) {
 	return sh.frozenTime().Since, sh.frozenTime().On
 }
 
-// Worked returns how long a shard's latest attempt has held its lease until now, without the time for which it was frozen.
+// Worked returns the time from the grant of the shard's latest attempt until now, minus the time for which that attempt was frozen.
 func (sh *Shard) Worked(now task.Instant) task.Millis {
 	if f := sh.frozenTime(); f.Fence == sh.Fence {
 		return now.Sub(sh.Granted) - f.attemptTotal(now)
@@ -224,6 +231,7 @@ func (s *State) FrozenTime(j *Job) (sum task.Millis) {
 	return sum
 }
 
+// freeze records that the shard's running attempt is frozen from now on, and emits an event.
 func (e shardEdit) freeze() {
 	f := e.sh.frozenTime()
 	if f.Fence != e.sh.Fence {

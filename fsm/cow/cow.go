@@ -26,7 +26,8 @@ type Array[T comparable] struct {
 // New returns an array of n zero records.
 func New[T comparable](n int) Array[T] { return From[T](n, 0) }
 
-// From returns an array of n zero records that has no memory for those below the index from. Those records must never be written.
+// From returns an array of n zero records, like New, but without page table entries for the pages below the index from. The records below from
+// must never be written.
 func From[T comparable](n, from int) Array[T] {
 	a := Array[T]{n: n, first: from / PageSize}
 	a.pages = make([]*page[T], (n+PageSize-1)/PageSize-a.first)
@@ -136,6 +137,7 @@ func (a *Array[T]) Delete(i int) {
 	}
 }
 
+// empty reports whether the page at an index of the page table holds only zero records.
 func (a *Array[T]) empty(page int) bool {
 	return a.pages[page] == nil || !slices.ContainsFunc(a.pages[page].recs, func(v T) bool { return v != a.zero })
 }

@@ -30,6 +30,7 @@ func (h *Heap[T]) Pop() T {
 // FixFirst restores the heap order after the element at index 0 has changed.
 func (h Heap[T]) FixFirst() { h.down(0) }
 
+// down sifts the element at index i down until the heap order holds.
 func (h Heap[T]) down(i int) {
 	for child := 2*i + 1; child < len(h); i, child = child, 2*child+1 {
 		if child+1 < len(h) && h[child+1].Before(h[child]) {

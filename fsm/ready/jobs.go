@@ -8,19 +8,20 @@ import (
 // Priorities is the number of job priorities. The lowest priority is 0.
 const Priorities = 101
 
-// Jobs is the set of a queue's jobs that have ready shards. It stores their sequence numbers, grouped by priority.
+// Jobs is a set of jobs, ordered by priority and then by age. It stores their sequence numbers in one sorted list for each priority.
 type Jobs struct {
 	lists [Priorities]seqList
 	n     int
 }
 
-// seqList is a sorted list of job numbers with lazy deletion. A deleted number is stored as its bitwise complement until the list is
-// compacted.
+// seqList is a sorted list of sequence numbers with lazy deletion. A deleted number stays as a tombstone, its bitwise complement, until the list
+// is compacted.
 type seqList struct {
 	seqs       []int64
 	tombstones int
 }
 
+// find returns the index of seq or of its tombstone, or else the index at which to insert it, and whether either was found.
 func (l *seqList) find(seq int) (int, bool) {
 	return slices.BinarySearchFunc(l.seqs, int64(seq), func(v, w int64) int { return cmp.Compare(max(v, ^v), w) })
 }
@@ -37,7 +38,7 @@ func (q *Jobs) Has(priority, seq int) bool {
 	return found && l.seqs[i] >= 0
 }
 
-// Set adds a job to the set or removes it.
+// Set adds a job to the set if ready is true, and otherwise removes it.
 func (q *Jobs) Set(priority, seq int, ready bool) {
 	l := q.list(priority)
 	i, found := l.find(seq)
@@ -64,7 +65,7 @@ func (q *Jobs) Set(priority, seq int, ready bool) {
 	}
 }
 
-// Each yields the jobs of several sets, by descending priority and then oldest first.
+// Each yields the sequence numbers of the jobs in several sets, by descending priority and then oldest first. It is a k-way merge.
 func Each(sets []*Jobs, yield func(seq int) bool) {
 	var rows Heap[Row]
 	for priority := Priorities - 1; priority >= 0 && len(sets) > 0; priority-- {
@@ -85,7 +86,7 @@ func Each(sets []*Jobs, yield func(seq int) bool) {
 	}
 }
 
-// Top returns the highest priority of a job that is not above a limit, or -1.
+// Top returns the highest priority, up to and including limit, at which the set has a job, or -1.
 func (q *Jobs) Top(limit int) int {
 	for p := min(limit, Priorities-1); p >= 0 && q.n > 0; p-- {
 		if l := &q.lists[p]; len(l.seqs) > l.tombstones {
@@ -95,12 +96,12 @@ func (q *Jobs) Top(limit int) int {
 	return -1
 }
 
-// Row holds jobs of one set and priority, the oldest first. It is valid until the set changes.
+// Row is an iterator over the jobs of one priority in a set, oldest first. It is valid until the set changes.
 type Row struct {
-	rest []int64 // the first is not deleted
+	rest []int64 // the remaining sequence numbers; the first is never a tombstone
 }
 
-// Row returns the jobs of a priority from a sequence number on.
+// Row returns an iterator over the jobs that have the given priority and a sequence number of at least seq.
 func (q *Jobs) Row(priority, seq int) Row {
 	l := q.list(priority)
 	at := 0
@@ -117,7 +118,7 @@ func (r Row) skipDeleted() Row {
 	return r
 }
 
-// IsEmpty reports whether no job is left. The other methods need one.
+// IsEmpty reports whether no job is left. First, Rest and Before must not be called on an empty row.
 func (r Row) IsEmpty() bool { return len(r.rest) == 0 }
 
 // First returns the sequence number of the oldest job.
@@ -126,5 +127,5 @@ func (r Row) First() int { return int(r.rest[0]) }
 // Rest returns the row without its first job.
 func (r Row) Rest() Row { return Row{r.rest[1:]}.skipDeleted() }
 
-// Before reports whether the first job is older than that of another row.
+// Before reports whether r's first job is older than other's first job.
 func (r Row) Before(other Row) bool { return r.rest[0] < other.rest[0] }

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Set holds the shards of a stage that are ready to run, in the order in which they are assigned to nodes.
+// Set is a bitmap of the shards of a stage that are ready to run, in the order in which they are assigned to nodes.
 type Set struct {
 	words []uint64 // one bit per shard, in the order in which shards are granted
 	n     int
@@ -26,7 +26,7 @@ func NewSet(n int, order *Order) *Set {
 	return s
 }
 
-// InOrder returns a set of the same shards with another order.
+// InOrder returns a copy of the set that uses another order.
 func (s *Set) InOrder(order *Order) *Set {
 	out := NewSet(len(s.words)*64, order)
 	for k := s.Next(0); k >= 0; k = s.Next(k + 1) {
@@ -112,7 +112,7 @@ func (s *Set) From(position int) (shard, next int) {
 // Next returns the lowest shard number in the set that is at least from, or -1.
 func (s *Set) Next(from int) int { return cmp.Or(s.byNumber, s).nextSetBit(from) }
 
-// nextSetBit returns the first set bit at or after a position, or -1.
+// nextSetBit returns the position of the first set bit at or after from, or -1.
 func (s *Set) nextSetBit(from int) int {
 	if s.n == 0 {
 		return -1
@@ -150,6 +150,7 @@ func ByWeight[T int | int64](weights []T) *Order {
 	return o
 }
 
+// rankOf returns the position of a shard in the order. A nil Order orders shards by number.
 func (o *Order) rankOf(shard int) int {
 	if o == nil || shard >= len(o.rank) {
 		return shard
@@ -157,6 +158,7 @@ func (o *Order) rankOf(shard int) int {
 	return int(o.rank[shard])
 }
 
+// shardAt is the inverse of rankOf: it returns the shard at a position in the order.
 func (o *Order) shardAt(rank int) int {
 	if o == nil || rank >= len(o.shard) {
 		return rank

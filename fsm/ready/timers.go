@@ -41,14 +41,14 @@ func (a *Timers) Take(now int64) (Entry, bool) {
 // Len returns the number of entries, including obsolete ones.
 func (a *Timers) Len() int { return len(a.heap) }
 
-// Due returns the timers that are due and still valid, earliest first and without duplicates.
-func (a *Timers) Due(now int64, holds func(Entry) bool) []Entry {
+// Due returns the timers that are due and for which isValid returns true, earliest first and without duplicates. It does not remove them.
+func (a *Timers) Due(now int64, isValid func(Entry) bool) []Entry {
 	if at, ok := a.Next(); !ok || at > now {
 		return nil
 	}
 	var due []Entry
 	for _, e := range a.heap {
-		if e.At <= now && holds(e) {
+		if e.At <= now && isValid(e) {
 			due = append(due, e)
 		}
 	}
@@ -56,14 +56,14 @@ func (a *Timers) Due(now int64, holds func(Entry) bool) []Entry {
 	return slices.Compact(due)
 }
 
-// Clean removes obsolete timers from the top of the heap, where they would wake the leader needlessly. If the heap has grown large, it removes
-// all obsolete timers.
-func (a *Timers) Clean(holds func(Entry) bool) {
-	for len(a.heap) > 0 && !holds(a.heap[0]) {
+// Clean removes obsolete timers, for which isValid returns false, from the top of the heap, where they would wake the leader needlessly. If the
+// heap has grown large, it removes all obsolete timers.
+func (a *Timers) Clean(isValid func(Entry) bool) {
+	for len(a.heap) > 0 && !isValid(a.heap[0]) {
 		a.heap.Pop()
 	}
 	if len(a.heap) > max(a.compactAbove, 1000) {
-		a.heap = slices.DeleteFunc(a.heap, func(e Entry) bool { return !holds(e) })
+		a.heap = slices.DeleteFunc(a.heap, func(e Entry) bool { return !isValid(e) })
 		a.heap.Init()
 		a.compactAbove = 2*len(a.heap) + 1000
 	}
