@@ -55,7 +55,7 @@ func (c wakeCluster) Look(f func(*wakeplan.Waking)) {
 	c.Ledger.Read(func(s *fsm.State) {
 		w := c.leader.Waking(s)
 		if w == nil {
-			w = &wakeplan.Waking{View: &plan.View{State: s, Now: s.Clock, Uptime: s.Uptime, Stranger: true}, Wall: c.clocks.Common().Wall()}
+			w = &wakeplan.Waking{View: &plan.View{State: s, Now: s.Clock, Uptime: s.Uptime, NotLeader: true}, Wall: c.clocks.Common().Wall()}
 			w.Voters, w.Copies = c.servers()
 		}
 		f(w)

@@ -13,8 +13,8 @@
 //
 // # Decisions
 //
-// This package contains no scheduling rules. Before each entry it asks the packages below it, which are pure functions of the ledger and
-// of what the leader has heard. Package fsm validates their decisions.
+// This package contains no scheduling rules. Before each entry it asks the packages below it, which decide from the ledger and
+// from what the leader has heard, without I/O. Package plan also keeps state between calls. Package fsm validates their decisions.
 //
 //	plan        places, moves and splits shards, and knows why a shard waits
 //	failing     finds the machines that fail shards which succeed elsewhere

@@ -62,7 +62,7 @@ func (o *oracle) watch(v *plan.View, step plan.Step) {
 	if at >= 0 && !step.IsCleanup {
 		p.judgeStep(s, step)
 	}
-	if step.IsHold {
+	if step.IsReservation {
 		p.noteHold(s, step)
 	} else {
 		p.noteStart(s, step)
@@ -201,13 +201,13 @@ func (p *seenPass) judgeStep(g *passStage, step plan.Step) {
 	})
 	slices.SortFunc(all, func(a, b *passStage) int { return p.ownKey(a).compare(p.ownKey(b)) })
 	blame := func(law busyLaw, s *passStage) {
-		if step.IsHold || !p.canStart(s) {
+		if step.IsReservation || !p.canStart(s) {
 			law = lawHolds
 		}
 		p.broken[law] = append(p.broken[law], fmt.Sprintf("entry %d, which ends %v: %v %v is next on %s (hold: %v), and not %v %v; holds: %v",
-			p.state.Index+1, p.ending, g, p.sharedKey(g), step.Node, step.IsHold, s, p.sharedKey(s), p.held))
+			p.state.Index+1, p.ending, g, p.sharedKey(g), step.Node, step.IsReservation, s, p.sharedKey(s), p.held))
 	}
-	if step.IsHold && (!g.isLarge || p.canStart(g)) {
+	if step.IsReservation && (!g.isLarge || p.canStart(g)) {
 		blame(lawHolds, g)
 	}
 	claim := p.claimOf(g, step, all)
@@ -228,7 +228,7 @@ func (p *seenPass) judgeStep(g *passStage, step plan.Step) {
 			isSettled[s.person()] = true
 		case p.mayStart(s):
 			isSettled[s.person()] = p.sharedKey(s).compare(claim) > 0
-			if !step.IsHold && p.isOffered(s, all[:i]) && p.canStart(s) && p.isInSight(s) {
+			if !step.IsReservation && p.isOffered(s, all[:i]) && p.canStart(s) && p.isInSight(s) {
 				p.countPass(g, step.Node, s)
 			}
 		}
@@ -240,7 +240,7 @@ func (p *seenPass) judgeStep(g *passStage, step plan.Step) {
 func (p *seenPass) claimOf(g *passStage, step plan.Step, all []*passStage) orderKey {
 	claim := p.sharedKey(g)
 	for i, s := range all {
-		if !step.IsHold || s.person() != g.person() || p.ownKey(s).compare(p.ownKey(g)) <= 0 {
+		if !step.IsReservation || s.person() != g.person() || p.ownKey(s).compare(p.ownKey(g)) <= 0 {
 			continue
 		}
 		if key := p.sharedKey(s); key.compare(claim) < 0 {

@@ -125,7 +125,7 @@ func (e *estimator) lastSuccess(name string) *fsm.Job {
 }
 
 // estimate sets how long a job still takes, and how long it usually takes.
-func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Left) {
+func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.TimeEstimator) {
 	if j.State.Final() {
 		return
 	}
@@ -154,7 +154,7 @@ func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Le
 
 // stageLeft returns the seconds that a stage still takes. Where the forecast cannot tell, as for very short tasks, that is: waiting shards
 // × median run time ÷ parallel shards. The median comes from this job or the earlier one.
-func (e *estimator) stageLeft(out *apitype.JobView, j *fsm.Job, i int, earlier *fsm.Job, forecast *plan.Left) (seconds float64, known bool) {
+func (e *estimator) stageLeft(out *apitype.JobView, j *fsm.Job, i int, earlier *fsm.Job, forecast *plan.TimeEstimator) (seconds float64, known bool) {
 	if j.Batched(i) {
 		return e.itemsLeft(j, i, out.Stages[i].Work())
 	}

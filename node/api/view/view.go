@@ -116,7 +116,7 @@ func (v *View) Why() *why.Explainer {
 			known = v.sessions.View(v.State)
 		}
 		if known == nil {
-			known = &plan.View{State: v.State, Now: v.Clock, Self: v.leader, Stranger: true}
+			known = &plan.View{State: v.State, Now: v.Clock, Self: v.leader, NotLeader: true}
 		}
 		v.explains = why.New(known, v)
 		v.explains.Unheard, v.explains.Leaderless = v.unheard(), v.Leaderless

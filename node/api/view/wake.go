@@ -18,7 +18,7 @@ import (
 
 // waking returns the input of the decisions about waking, as this member knows it.
 func (v *View) waking() *wakeplan.Waking {
-	w := &wakeplan.Waking{View: &plan.View{State: v.State, Now: v.Clock, Uptime: v.UptimeNow(), Self: v.leader, Stranger: true}, Wall: v.now}
+	w := &wakeplan.Waking{View: &plan.View{State: v.State, Now: v.Clock, Uptime: v.UptimeNow(), Self: v.leader, NotLeader: true}, Wall: v.now}
 	for _, n := range v.Nodes.Members() {
 		if role := v.role(n); role == RoleLeader || role == RoleVoter {
 			w.Voters = append(w.Voters, n.Info.ID)

@@ -11,9 +11,9 @@ import (
 // takes all that a machine with enough cores offers. This does not apply where the owner has set --reserve.
 // Such a task does not wait for other programs, because no machine is ever quite idle.
 
-// fitsNoOffer reports whether a stage asks for more CPUs than any suitable machine offers. A machine counts even while it is away. In a
-// broadcast no machine can stand in for another, so each is judged alone.
-func (v *View) fitsNoOffer(queue string, spec *task.StageSpec, f *fit) bool {
+// exceedsUsableCPUs reports whether a stage asks for more CPUs than any suitable machine offers to jobs. A machine counts even while it is away. In
+// a broadcast no machine can replace another, so the result is true for any request above the default, and givesAllCores judges each machine alone.
+func (v *View) exceedsUsableCPUs(queue string, spec *task.StageSpec, f *machineSet) bool {
 	if spec.Resources.MilliCPU <= task.DefaultMilliCPU {
 		return false
 	}

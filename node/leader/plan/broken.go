@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-// This file distinguishes a broken machine from bad items, by the counts of successes and failures in a stage. A standing holds the result.
+// This file distinguishes a broken machine from bad items, by the counts of successes and failures in a stage. A trackRecord holds the result.
 
 const (
 	// minFailures is how often a machine must fail before bad items are no longer taken for the cause.

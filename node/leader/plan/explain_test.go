@@ -128,7 +128,7 @@ func TestWhyAShardWaitsForItsTimeOrItsStage(t *testing.T) {
 func TestFollowerExplainsFromLedger(t *testing.T) {
 	b := newBoard(t, plantest.Node("leader"), plantest.Node("a"))
 	b.submit("j", plantest.Stage("s", 1, 5000), 50)
-	v := &plan.View{State: b.s, Self: "leader", Stranger: true}
+	v := &plan.View{State: b.s, Self: "leader", NotLeader: true}
 	if got := kinds(plan.Explain(v, "j", 0, 0)); got["a"] != "" || got["leader"] != plan.KindLeads || len(got) != 2 {
 		t.Errorf("%v", got)
 	}

@@ -10,14 +10,14 @@ import (
 
 // This file is the second step of placement: when would each machine finish a shard? All times are seconds from now.
 
-// unknown is the time of something that has no known end.
-var unknown = math.Inf(1)
+// never is the time of an event that has no known end.
+var never = math.Inf(1)
 
 const (
 	// overhead is about what a shard costs besides its task and its files: the grant, the start and the report.
 	overhead = 0.05
-	// guess is the assumed duration of a task while nothing is known of its work.
-	guess = 2.0
+	// defaultTaskSeconds is the assumed duration of a task while nothing is known of its work.
+	defaultTaskSeconds = 2.0
 )
 
 // forecast holds the estimates for one stage during one decision.
@@ -39,12 +39,12 @@ type machineForecast struct {
 
 	// The workload of the machine keeps the following fields.
 	running int     // how many attempts of the stage the machine has
-	timed   int     // how many of its attempts and booked shards have a known end
+	timed   int     // how many of its attempts and added shards (addToWorkload) have a known end
 	backlog float64 // how long the timed ones would need the machine's whole CPU
 	load    float64 // their share of workload.load
 }
 
-// forecastOf returns the estimates for a stage.
+// forecastOf returns the speed estimates of a stage for all machines. They are computed once for each placer.
 func (p *placer) forecastOf(j *fsm.Job, stage int) *forecast {
 	key := stageKey{j.ID, stage}
 	if f := p.forecasts[key]; f != nil {
@@ -55,11 +55,11 @@ func (p *placer) forecastOf(j *fsm.Job, stage int) *forecast {
 		f.oldest = p.oldestAttempt(j, stage)
 	}
 	if !f.Timed() { // assume that a running task is half done
-		f.scale = max(guess, 2*f.oldest.Seconds()) / f.typicalSize()
+		f.scale = max(defaultTaskSeconds, 2*f.oldest.Seconds()) / f.typicalSize()
 	}
 	f.machines = make([]*machineForecast, len(p.State.Nodes.All()))
 	for _, m := range p.members {
-		f.machines[m.at] = &machineForecast{forecast: f, on: m, pace: f.On(m.id), rate: float64(p.speeds.Rate(j.Spec.Home.Node, m.id, p.Uptime))}
+		f.machines[m.index] = &machineForecast{forecast: f, on: m, pace: f.On(m.id), rate: float64(p.speeds.Rate(j.Spec.Home.Node, m.id, p.Uptime))}
 	}
 	p.forecasts[key] = f
 	return f
@@ -114,7 +114,8 @@ func (mf *machineForecast) alone(shard int) float64 {
 	return mf.scale * mf.pace.Seconds(float64(mf.job.SizeOf(mf.stage, shard))) * mf.Weight(positionOf(mf.job, mf.stage, shard))
 }
 
-// positionOf returns speed.Attempt.Position. A shard that was split off has a high number, so its range tells where it belongs.
+// positionOf returns how far into its stage a shard lies, from 0 to 1 (speed.Attempt.Position), or 0 if the stage is sorted by size. A shard that
+// was split off has a high number, so its range tells where it belongs.
 func positionOf(j *fsm.Job, stage, shard int) float64 {
 	st := &j.Stages[stage]
 	if st.Sorted() {
@@ -140,18 +141,18 @@ func (mf *machineForecast) transfer(shard int) float64 {
 	return bytes / mf.rate
 }
 
-// finish says when a shard would start and end on one machine.
-type finish struct {
+// finishEstimate says when a shard would start and end on one machine.
+type finishEstimate struct {
 	candidate
 	onMachine  *machineForecast
 	slot       int // the position in workload.slots of the slot that it would get, or freeSlot
 	start, end float64
 }
 
-// finishOn returns when a machine would finish a shard, after the work that it has and that is booked for it. The shard needs a slot,
-// then the link, and then its share of the CPU.
-func (p *placer) finishOn(m candidate, f *forecast, need *claim, shard int) finish {
-	w, mf := p.workloadOf(m.member), f.machines[m.at]
+// finishOn estimates when a machine would start and finish a shard, after the work that is already in its workload. The shard needs a slot, then
+// the link, and then its share of the CPU.
+func (p *placer) finishOn(m candidate, f *forecast, need *claim, shard int) finishEstimate {
+	w, mf := p.workloadOf(m.member), f.machines[m.index]
 	slot, start := w.nextSlot(mf, need)
 	begins := start
 	if transfer := mf.transfer(shard); transfer > 0 {
@@ -159,14 +160,14 @@ func (p *placer) finishOn(m candidate, f *forecast, need *claim, shard int) fini
 	}
 	alone := mf.alone(shard)
 	cpuDone := (mf.backlog + alone*mf.pace.Load) / w.cpuShare(mf)
-	return finish{candidate: m, onMachine: mf, slot: slot, start: start, end: max(begins+alone, cpuDone) + overhead}
+	return finishEstimate{candidate: m, onMachine: mf, slot: slot, start: start, end: max(begins+alone, cpuDone) + overhead}
 }
 
 // takes returns the time from the shard's start to its end.
-func (f finish) takes() float64 { return f.end - f.start }
+func (f finishEstimate) takes() float64 { return f.end - f.start }
 
-// book enters the shard into the machine's workload, so that later shards count it as work ahead of them.
-func (f finish) book(shard int) {
+// addToWorkload adds the shard to the machine's forecast workload, so that the estimates for later shards count it as work ahead of them.
+func (f finishEstimate) addToWorkload(shard int) {
 	w, mf := f.workload, f.onMachine
 	if transfer := mf.transfer(shard); transfer > 0 {
 		w.link = max(f.start, w.link) + transfer

@@ -15,25 +15,27 @@ import (
 type permanence int
 
 const (
-	mayLeave  permanence = iota // a laptop, or a machine on battery
-	staysHome                   // any other machine
-	isNeeded                    // the machine holds the only vote, so no run starts without it anyway
+	mayLeave   permanence = iota // a laptop, or a machine on battery
+	stationary                   // any other machine
+	soleVoter                    // the machine holds the only vote, so no run starts without it anyway
 )
 
+// permanenceOf returns how likely a machine is to stay in the cluster.
 func (p *placer) permanenceOf(m candidate) permanence {
 	switch {
 	case m.id == p.State.Cluster.OnlyVoter:
-		return isNeeded
+		return soleVoter
 	case m.onBattery || m.node.Laptop():
 		return mayLeave
 	}
-	return staysHome
+	return stationary
 }
 
-// mostPermanent returns the machines without those that leave the run of a frequent schedule to one that is surer to stay. That machine
-// must have capacity and be preferred as much. If it is short of time for the run, it must also be about as fast.
-func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
-	if !c.isPlainRun() {
+// mostPermanent narrows may, for the run of a frequent schedule, to the machines that are most likely to stay. A machine is dropped if a more
+// permanent one has capacity and is preferred as much, unless the run needs the dropped machine's speed to end in time. For other work it returns
+// may unchanged.
+func (p *placer) mostPermanent(rs *readyStage, may *machineSet) *machineSet {
+	if !rs.isSingleTaskRun() {
 		return may
 	}
 	all := slices.Concat(may.candidates, may.expected)
@@ -41,15 +43,15 @@ func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 	if !slices.ContainsFunc(all, differs) {
 		return may
 	}
-	interval, isFrequent := p.frequentInterval(c)
+	interval, isFrequent := p.frequentInterval(rs)
 	if !isFrequent {
 		return may
 	}
-	able := slices.DeleteFunc(all, func(m candidate) bool { return !m.room(&may.need) && !m.asksSoon(&may.need) })
+	able := slices.DeleteFunc(all, func(m candidate) bool { return !m.hasCapacity(&may.need) && !m.asksSoon(&may.need) })
 	isPassedOver := func(m candidate) bool {
 		return slices.ContainsFunc(able, func(other candidate) bool {
 			isSurer := p.permanenceOf(other) > p.permanenceOf(m) && other.prefers >= m.prefers
-			return isSurer && !p.needsFasterMachine(c, interval, other, m)
+			return isSurer && !p.needsFasterMachine(rs, interval, other, m)
 		})
 	}
 	rest := *may
@@ -60,51 +62,51 @@ func (p *placer) mostPermanent(c *cursor, may *fit) *fit {
 
 // wasLostWithOnlyVoter reports whether a frequent run has had one attempt, which ended with a crash or reboot of the only voter. The retry
 // need not avoid that machine, since any other is less sure to stay.
-func (p *placer) wasLostWithOnlyVoter(c *cursor) bool {
-	if !c.isPlainRun() || len(c.history()) != 1 {
+func (p *placer) wasLostWithOnlyVoter(rs *readyStage) bool {
+	if !rs.isSingleTaskRun() || len(rs.history()) != 1 {
 		return false
 	}
-	first := c.history()[0]
+	first := rs.history()[0]
 	wasLost := first.Node == p.State.Cluster.OnlyVoter && first.Outcome.End.MachineLost() && !first.Counted
 	if !wasLost {
 		return false
 	}
-	_, isFrequent := p.frequentInterval(c)
+	_, isFrequent := p.frequentInterval(rs)
 	return isFrequent
 }
 
-// frequentInterval returns the time from a scheduled run to the next, and reports whether that is within the lease of the stage.
-func (p *placer) frequentInterval(c *cursor) (interval time.Duration, isFrequent bool) {
-	interval, isDueAgain := untilNextRun(p.State, c.job)
-	return interval, isDueAgain && interval <= c.spec().Lease.TTL.Duration()
+// frequentInterval returns the time from a scheduled run to the next. isFrequent means that this is no longer than the lease of the stage.
+func (p *placer) frequentInterval(rs *readyStage) (interval time.Duration, isFrequent bool) {
+	interval, isDueAgain := untilNextRun(p.State, rs.job)
+	return interval, isDueAgain && interval <= rs.spec().Lease.TTL.Duration()
 }
 
-// isPlainRun reports whether the stage is a single task of a scheduled run, and its queue leaves the choice of the machine open. Work with
+// isSingleTaskRun reports whether the stage is a single task of a scheduled run, and its queue leaves the choice of the machine open. Work with
 // items may be of any size, and needs the fast machines.
-func (c *cursor) isPlainRun() bool {
-	spec := c.spec()
+func (rs *readyStage) isSingleTaskRun() bool {
+	spec := rs.spec()
 	isSingle := spec.Shards == 1 && len(spec.Items) == 0 && spec.Range == nil
-	return c.job.Schedule != "" && isSingle && c.queue.leavesChoice()
+	return rs.job.Schedule != "" && isSingle && rs.queue.leavesChoice()
 }
 
-// needsFasterMachine reports whether the current shard may miss its time on one machine, and another would clearly finish it sooner.
-func (p *placer) needsFasterMachine(c *cursor, interval time.Duration, on, other candidate) bool {
-	if c.forecast == nil {
+// needsFasterMachine reports whether the current shard may miss its deadline on the machine on, while other would finish it clearly sooner.
+func (p *placer) needsFasterMachine(rs *readyStage, interval time.Duration, on, other candidate) bool {
+	if rs.forecast == nil {
 		return false
 	}
-	end := p.finishOn(on, c.forecast, &c.fit.need, c.shard).end
-	otherEnd := p.finishOn(other, c.forecast, &c.fit.need, c.shard).end
-	return c.mayMissItsTime(end, interval) && clearlyLess(otherEnd, end)
+	end := p.finishOn(on, rs.forecast, &rs.eligible.need, rs.shard).end
+	otherEnd := p.finishOn(other, rs.forecast, &rs.eligible.need, rs.shard).end
+	return rs.mayMissDeadline(end, interval) && clearlyLess(otherEnd, end)
 }
 
-// mayMissItsTime reports whether a task that is expected to end in so many seconds may reach its timeout, or make its run last until the
-// next. It may use half of that time, because estimates err and other tasks may join it.
-func (c *cursor) mayMissItsTime(end float64, interval time.Duration) bool {
-	timeout := c.spec().Timeout
-	if !c.forecast.Timed() {
+// mayMissDeadline reports whether a task that is expected to end in end seconds may reach its timeout, or make its run last until the next run,
+// which is due after interval. The task may use only half of that time, because estimates err and other tasks may join it.
+func (rs *readyStage) mayMissDeadline(end float64, interval time.Duration) bool {
+	timeout := rs.spec().Timeout
+	if !rs.forecast.Timed() {
 		return timeout > 0 // an attempt that times out is not measured, so each run would fail on the same machine
 	}
-	allowed := interval.Seconds() / float64(len(c.job.Stages))
+	allowed := interval.Seconds() / float64(len(rs.job.Stages))
 	if timeout > 0 {
 		allowed = min(allowed, timeout.Seconds())
 	}

@@ -5,7 +5,7 @@ import "slices"
 // This file keeps work from frozen machines, which would need thirty times as long for it. A shard rather waits for a full machine.
 
 // setFrozenAside takes the frozen machines out of the candidates, unless no other machine can run the stage.
-func (f *fit) setFrozenAside() {
+func (f *machineSet) setFrozenAside() {
 	isFrozen := func(m candidate) bool { return m.frozen }
 	if !slices.ContainsFunc(f.candidates, isFrozen) {
 		return
@@ -17,14 +17,14 @@ func (f *fit) setFrozenAside() {
 	}
 }
 
-// fitForRetry returns the machines of the cursor's stage. They include the frozen ones if the shard has ruled out all others.
-func (c *cursor) fitForRetry() *fit {
-	if c.fit.withFrozen == nil {
-		return c.fit
+// machinesForRetry returns the eligible machines of the stage, and adds the frozen ones if the current shard has ruled out all others.
+func (rs *readyStage) machinesForRetry() *machineSet {
+	if rs.eligible.withFrozen == nil {
+		return rs.eligible
 	}
-	mayRetry := func(m candidate) bool { return !mustAvoid(c.job, c.stage, c.history(), m.id) }
-	if slices.ContainsFunc(c.withBestFiles(c.fit).candidates, mayRetry) {
-		return c.fit
+	mayRetry := func(m candidate) bool { return !mustAvoid(rs.job, rs.stage, rs.history(), m.id) }
+	if slices.ContainsFunc(rs.withBestFiles(rs.eligible).candidates, mayRetry) {
+		return rs.eligible
 	}
-	return &fit{need: c.fit.need, candidates: c.fit.withFrozen, expected: c.fit.expected}
+	return &machineSet{need: rs.eligible.need, candidates: rs.eligible.withFrozen, expected: rs.eligible.expected}
 }

@@ -29,21 +29,23 @@ type lackKey struct {
 	files  filesKey // for lackPreferred
 }
 
-// lackReason says how an attempt of a stage has ended for a lack.
+// lackReason says why a Lack was recorded for a stage.
 type lackReason uint8
 
 const (
-	lackUnmet      lackReason = iota // the machine has given it back
-	lackFailed                       // it has failed, so better machines get the stage
-	lackOverloaded                   // it has failed, so the machine runs fewer at once
-	lackPreferred                    // the machine has given it back, because it has other files than the preferred ones
-	lackRefusedBy                    // it has no node; its Lack lists the machines that have refused a typed command
+	lackUnmet      lackReason = iota // the machine has given a shard back
+	lackFailed                       // an attempt has failed, so better machines get the stage
+	lackOverloaded                   // an attempt has failed, so the machine runs fewer at once
+	lackPreferred                    // the machine has given a shard back, because it has other files than the preferred ones
+	lackRefusedBy                    // the key has no node; its Lack lists the machines that have refused an ad hoc command
 )
 
+// needLack returns the key of a node's refusal for one missing thing. Stages that search for that thing in the same way share the key.
 func needLack(spec *task.StageSpec, what task.Need, node task.NodeID) lackKey {
 	return lackKey{node: node, what: what, search: searchOf(spec, what)}
 }
 
+// stageLack returns the key of a record that applies to one stage on one node.
 func stageLack(j *fsm.Job, stage int, node task.NodeID, reason lackReason) lackKey {
 	return lackKey{node: node, stage: stageKey{j.ID, stage}, reason: reason}
 }
@@ -53,17 +55,17 @@ type Lack struct {
 	Until   time.Duration // when this record expires, on the leader's monotonic clock
 	What    task.Need
 	Message string // the node's error text
-	Failed  bool   // an attempt has failed for it; otherwise it was given back
+	Failed  bool   // an attempt has failed for lack of it; otherwise the shard was given back
 
 	at        task.Instant  // when the machine gave the shard back
 	refusedBy []task.NodeID // lackRefusedBy
-	shard     int           // whose attempt has failed
-	most      int           // lackOverloaded: how many tasks of the stage the machine may run
+	shard     int           // the shard whose attempt has failed
+	maxTasks  int           // lackOverloaded: how many tasks of the stage the machine may run
 	peakMB    int           // lackOverloaded: the largest task that was killed for memory
 }
 
-// NoteSleep keeps the records of a machine that may be woken for task.WakeAgain when it goes offline, and ends them when it is back.
-// Otherwise the machine would be woken every few minutes, only to refuse the same work again.
+// NoteSleep adjusts the records of a wakeable machine whose online state changes. When the machine goes offline, its records last for
+// task.WakeAgain; when it is back, they expire. Otherwise the machine would be woken every few minutes, only to refuse the same work again.
 func (l Lacks) NoteSleep(s *fsm.State, c *fsm.SetOnline, awake time.Duration) {
 	if n := s.Nodes.Get(c.Node); n == nil || !n.Wake.Allowed || n.Online == c.Online {
 		return
@@ -80,7 +82,7 @@ func (l Lacks) NoteSleep(s *fsm.State, c *fsm.SetOnline, awake time.Duration) {
 	}
 }
 
-// Expire deletes the records whose time is over.
+// Expire deletes the records that have expired at awake, the leader's monotonic time.
 func (l Lacks) Expire(awake time.Duration) {
 	maps.DeleteFunc(l, func(_ lackKey, lack Lack) bool { return lack.Until <= awake })
 }
@@ -113,6 +115,7 @@ func (l Lacks) inStage(j *fsm.Job, stage int, node task.NodeID, reason lackReaso
 	return l.get(stageLack(j, stage, node, reason))
 }
 
+// get returns a copy of a record, or nil.
 func (l Lacks) get(key lackKey) *Lack {
 	if lack, ok := l[key]; ok {
 		return new(lack)

@@ -128,14 +128,14 @@ func TestEstimatesCanBeReadAtAnyTime(t *testing.T) {
 		for range 10 {
 			h.pass(task.Millis(r.IntN(30_000)))
 			v := h.view()
-			v.Memory, v.Stranger = nil, r.IntN(2) == 0
+			v.Memory, v.NotLeader = nil, r.IntN(2) == 0
 			for _, job := range jobs {
 				j := h.s.Jobs.Get(job.id)
 				times := task.Map(plan.MissedGains(v, j), func(g plan.Gain) float64 { return g.Seconds })
 				for _, reason := range plan.Explain(v, j.ID, 0, len(job.seconds)-1) {
 					times = append(times, reason.Slower.Needs, reason.Slower.FreeIn)
 				}
-				if left, ok := plan.NewLeft(v).Stage(j, 0, nil); ok {
+				if left, ok := plan.NewTimeEstimator(v).Stage(j, 0, nil); ok {
 					times = append(times, left)
 				}
 				if slices.ContainsFunc(times, func(s float64) bool { return !(s >= 0 && s < 1e6) }) {

@@ -63,7 +63,7 @@ func TestTheTurnAtAGPUChangesWithEachGrant(t *testing.T) {
 	o.wantStarts("a1 b a2")
 }
 
-func TestRoomKeptInAFullQueueLetsNoLowerPriorityPass(t *testing.T) {
+func TestReservationInAFullQueueLetsNoLowerPriorityPass(t *testing.T) {
 	o := newOffice(t, 3)
 	o.store("a", 2, o.queued(fsm.SetQueue{Max: new(1)}, onAPartOfTheGPU(500, pipeline(60, "high"))))
 	o.store("a", 1, onAPartOfTheGPU(500, pipeline(50, "middle")))
@@ -99,7 +99,7 @@ func TestATurnAtOneGPUGivesNoClaimToAnother(t *testing.T) {
 }
 
 // b has had no GPU and then no slot on n0, and so has both turns.
-func TestEachKindOfRoomHasItsOwnTurnsInAQueue(t *testing.T) {
+func TestEachResourceClassHasItsOwnTurnsInAQueue(t *testing.T) {
 	o := newOffice(t, 3, 3)
 	two := fsm.SetQueue{Max: new(2)}
 	o.hand("a", 20, o.queued(two, onlyOn("n0", onAPartOfTheGPU(500, pipeline(50, "a")))))
@@ -109,7 +109,7 @@ func TestEachKindOfRoomHasItsOwnTurnsInAQueue(t *testing.T) {
 }
 
 // b offers the GPU task first, and has had the GPU last.
-func TestAPersonsOfferDecidesTheirTurnOnAMachine(t *testing.T) {
+func TestAPersonsHeadDecidesTheirTurnOnAMachine(t *testing.T) {
 	o := newOffice(t, 4)
 	two := fsm.SetQueue{PerMachine: new(2)}
 	o.hand("b", 1, o.queued(two, onAPartOfTheGPU(100, pipeline(50, "b1"))))

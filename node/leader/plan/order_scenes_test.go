@@ -140,7 +140,7 @@ func TestNoLargeStageRunsInsideABackupOfItsLock(t *testing.T) {
 	}
 }
 
-func TestATaskWithoutASlotLeavesAHeldVacancy(t *testing.T) {
+func TestATaskWithoutASlotLeavesAReservedVacancy(t *testing.T) {
 	for _, slots := range []int{1, 4} {
 		o := newOffice(t, slots)
 		two := fsm.SetQueue{Max: new(2)}
@@ -189,7 +189,7 @@ func TestWorkOutsideAQueueCostsNoTurnInIt(t *testing.T) {
 	o.wantStartWithin("inside", 2, "n1", "n0")
 }
 
-func TestManyBlockedJobsLeaveAColleagueAHold(t *testing.T) {
+func TestManyBlockedJobsLeaveAColleagueAReservation(t *testing.T) {
 	o := newOfficeWithGPUs(t, 16, 20, 20, 20, 20, 20)
 	o.hand("c", 1, onlyOn("n0", needing(task.Resources{MemoryMB: 30 * gib}, longList(40, "small"))))
 	o.hand("a", 300, onTheGPU(pipeline(50, "gpu")))
@@ -233,7 +233,7 @@ func TestListsShareOneSlotBesideAColleague(t *testing.T) {
 	}
 }
 
-func TestUrgentWorkHoldsTheMachineOfAnEndingTask(t *testing.T) {
+func TestUrgentWorkReservesTheMachineOfAnEndingTask(t *testing.T) {
 	for _, ends := range []task.NodeID{"n0", "n1"} {
 		o := newOffice(t, 1, 1)
 		o.hand("a", 1, longList(0, "bulk"))
@@ -260,7 +260,7 @@ func TestAJobInALockPassesNobodyWithATurnOfItsOwn(t *testing.T) {
 }
 
 // A memory job waits for no CPU, so its hold alone keeps none. A GPU job behind such holds counts theirs.
-func TestHeldCPUsLeaveASlotFreeOnlyForAJobThatWaitsForThem(t *testing.T) {
+func TestReservedCPUsLeaveASlotFreeOnlyForAJobThatWaitsForThem(t *testing.T) {
 	for gpuJobs, want := range []string{"running plain", "running"} {
 		o := newOffice(t, 3)
 		o.hand("a", 1, needing(task.Resources{MemoryMB: gib, MilliGPU: 1000}, pipeline(80, "running")))
@@ -289,7 +289,7 @@ func TestALowerPriorityLeavesEachMachineThatEndingTasksEmpty(t *testing.T) {
 }
 
 // The GPU job holds one vacancy of the queue, and the ending task gives back the other.
-func TestUrgentWorkGetsTheSlotOfATaskThatEndsBesideAHeldVacancy(t *testing.T) {
+func TestUrgentWorkGetsTheSlotOfATaskThatEndsBesideAReservedVacancy(t *testing.T) {
 	o := newOffice(t, 1, 1)
 	two := fsm.SetQueue{Max: new(2)}
 	o.hand("a", 1, o.queued(two, onlyOn("n0", pipeline(50, "ending"))))

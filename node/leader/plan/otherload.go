@@ -2,8 +2,8 @@ package plan
 
 import "lanjobs/task"
 
-// OtherLoad says how much of each machine other programs use. No room is kept for a stage that would not fit beside them: the machine
-// would stand idle for as long as they run.
+// OtherLoad says how much of each machine other programs use. Nothing is reserved for a stage that would not fit beside them: the machine would
+// stand idle for as long as they run.
 //
 // A heartbeat does not say whose load it reports. So the load counts only while no task books the resource.
 type OtherLoad map[task.NodeID][2]otherUse // by cpu and memory
@@ -18,11 +18,12 @@ type otherUse struct {
 const (
 	// loadSettles is how long the heartbeats may still show the load of a task that has ended.
 	loadSettles = 20 * task.Second
-	// loadValidFor is how long a measurement is trusted. Then room is kept again, which empties the machine for the next measurement.
+	// loadValidFor is how long a measurement is trusted. Then capacity is reserved again, which empties the machine for the next measurement.
 	loadValidFor = 10 * task.Minute
 )
 
-// Note learns from the heartbeats of a view.
+// Note records the CPU and memory use in the view's heartbeats as that of other programs, on machines where no task has booked the resource for
+// loadSettles.
 func (o OtherLoad) Note(v *View) {
 	for _, n := range v.State.Nodes.All() {
 		id := n.Info.ID

@@ -2,33 +2,33 @@ package plan
 
 import "lanjobs/fsm"
 
-// Outlook answers questions about waiting work. It walks the order of Place once, so one Outlook serves a whole list of jobs. It is valid as
-// long as its View.
+// Outlook answers questions about waiting work from one dry run of Place, so one Outlook serves a whole list of jobs. It is valid as long as its
+// View.
 type Outlook struct {
 	p       *placer
-	waiting []*cursor // nil until RivalsOf needs it
-	isCut   bool      // more stages wait
+	waiting []*readyStage // nil until RivalsOf needs it
+	isCut   bool          // more jobs wait than maxRivals
 }
 
 // NewOutlook returns the Outlook of a view.
 func NewOutlook(v *View) *Outlook { return &Outlook{p: newPlacer(v)} }
 
-// cursorInOrder returns a cursor for a stage, behind the holds that Place makes before it.
+// stageAfterDryRun returns a new readyStage whose eligible machines respect the reservations that Place would make before it reaches the stage.
 //
-// The first call walks the order, even if all slots are taken, and grants nothing. A large stage that could start holds its room instead.
-// That differs from Place only in the moment before a grant.
-func (p *placer) cursorInOrder(j *fsm.Job, stage int) *cursor {
-	if !p.isDry {
-		p.isDry = true
+// The first call does a dry run of the order, even if all slots are taken, and grants nothing. A large stage that could start makes a reservation
+// instead. That differs from Place only in the moment before a grant.
+func (p *placer) stageAfterDryRun(j *fsm.Job, stage int) *readyStage {
+	if !p.dryRun {
+		p.dryRun = true
 		p.placeCleanups()
 		p.walk(firstJob, maxHead)
 	}
-	holds := p.holds
-	if walked := p.entered[stageKey{j.ID, stage}]; walked != nil && walked.holdsAhead != nil {
-		holds = holds[:*walked.holdsAhead]
+	reservations := p.reservations
+	if walked := p.readyStages[stageKey{j.ID, stage}]; walked != nil && walked.reservationsAhead != nil {
+		reservations = reservations[:*walked.reservationsAhead]
 	}
-	c := p.cursorAt(j, stage)
-	p.findMachines(c)
-	c.standBehind(holds)
-	return c
+	rs := p.newReadyStage(j, stage)
+	p.findMachines(rs)
+	rs.applyReservations(reservations)
+	return rs
 }

@@ -10,17 +10,18 @@ import (
 // This file learns how many tasks of a stage fit a machine at once: from the memory of those that succeed, and from those that fail because
 // the machine has run out of something.
 
-// noteOverload lets a machine that has run out of something run fewer tasks of a stage than it did.
+// noteOverload lowers the number of tasks of a stage that a machine may run at once, after an attempt there has run out of memory, disk or another
+// resource. The limit is stored in Lacks, and expires.
 func (v *View) noteOverload(j *fsm.Job, l *fsm.Lease, u task.Usage, lack Lack, awake time.Duration) {
 	key := stageLack(j, l.Ref.Stage, l.Node, lackOverloaded)
-	lack.most = max(v.running(j, l.Ref.Stage, l.Node, 0)-1, 1)
+	lack.maxTasks = max(v.running(j, l.Ref.Stage, l.Node, 0)-1, 1)
 	if lack.What.Kind == task.NeedMemory {
 		lack.peakMB = u.PeakMB
 	} else {
-		lack.most = (lack.most + 1) / 2 // nothing says how much one task needs
+		lack.maxTasks = (lack.maxTasks + 1) / 2 // nothing says how much one task needs
 	}
 	if old := v.Lacks.get(key); old != nil {
-		lack.most, lack.peakMB = min(lack.most, old.most), max(lack.peakMB, old.peakMB)
+		lack.maxTasks, lack.peakMB = min(lack.maxTasks, old.maxTasks), max(lack.peakMB, old.peakMB)
 	}
 	// The limit ends, because the cause may have been one large item or another program. It lasts at least ten times as long as the failed
 	// attempt, so that another failure costs only a small part of the work.
@@ -28,7 +29,7 @@ func (v *View) noteOverload(j *fsm.Job, l *fsm.Lease, u task.Usage, lack Lack, a
 	v.Lacks[key] = lack
 }
 
-// overload returns what noteOverload has recorded, or nil.
+// overload returns the concurrency limit that noteOverload has recorded for a stage on a node, or nil.
 func (v *View) overload(j *fsm.Job, stage int, node task.NodeID) *Lack {
 	return v.Lacks.inStage(j, stage, node, lackOverloaded)
 }

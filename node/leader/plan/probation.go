@@ -5,9 +5,9 @@ import (
 	"lanjobs/task"
 )
 
-// A plain exit 1 may be due to the item, the job or the machine. It counts as an attempt, because the task has run. But a broken machine
-// fails fast, so it always has a free slot, and would fail most items of the list. So a machine that keeps failing in a stage is on probation
-// while another may do better.
+// This file is a circuit breaker for each machine and stage. A plain exit 1 may be due to the item, the job or the machine. It counts as an
+// attempt, because the task has run. But a broken machine fails fast, so it always has a free slot, and would fail most items of the list. So a
+// machine that keeps failing in a stage is on probation while another may do better.
 
 const (
 	// resultsWait is how long a machine with few failures waits for the first results of the others.
@@ -25,10 +25,11 @@ type probation struct {
 	pausedUntil task.Instant
 }
 
+// pauseUntil returns a probation that gives the machine no shard before at.
 func pauseUntil(at task.Instant) probation { return probation{active: true, pausedUntil: at} }
 
 // probation returns the probation of the machine in the stage.
-func (s standing) probation() probation {
+func (s trackRecord) probation() probation {
 	switch {
 	case s.onStreak:
 		return s.probationAfterStreak()
@@ -38,8 +39,9 @@ func (s standing) probation() probation {
 	return probation{}
 }
 
-// probationWithoutSuccess judges a machine that has only failed, by how far the other machines have come with the stage.
-func (s standing) probationWithoutSuccess() (p probation) {
+// probationWithoutSuccess returns the probation of a machine that has only failed in the stage. It depends on how far the other machines have come
+// with the stage.
+func (s trackRecord) probationWithoutSuccess() (p probation) {
 	f := s.failures
 	if healthy := s.running(s.job, s.stage, s.node, healthyAge(f)); 2*healthy >= f.OfTask {
 		return probation{}
@@ -73,9 +75,10 @@ func (s standing) probationWithoutSuccess() (p probation) {
 	return p
 }
 
-// probationAfterStreak judges a machine that has succeeded and then broken, for example because its disk has filled up. A row of bad items
-// looks the same and is more common, so the first pause is brief. It lasts only while another machine works on the stage without a streak.
-func (s standing) probationAfterStreak() (p probation) {
+// probationAfterStreak returns the probation of a machine that has succeeded and then failed repeatedly, for example because its disk has filled
+// up. A row of bad items looks the same and is more common, so the pause begins briefly and backs off. It applies only while another machine
+// without a streak works on the stage, or may soon.
+func (s trackRecord) probationAfterStreak() (p probation) {
 	st := &s.job.Stages[s.stage]
 	f := s.failures
 	olderThanFailure := s.running(s.job, s.stage, s.node, s.Now.Sub(f.Last)+1)
@@ -107,7 +110,7 @@ const (
 )
 
 // bestProgress returns the progress of the machine that has come furthest with the stage.
-func (s standing) bestProgress() (best progress) {
+func (s trackRecord) bestProgress() (best progress) {
 	st := &s.job.Stages[s.stage]
 	for _, m := range s.members() {
 		switch other := s.of(m); {
@@ -123,7 +126,7 @@ func (s standing) bestProgress() (best progress) {
 	return best
 }
 
-// healthyAge returns an age of a task that is well above that at which the machine's tasks have failed. A task that has reached it suggests
+// healthyAge returns a run time that is well above the longest after which the machine's tasks have failed. A task that has run so long suggests
 // that the machine works, long before the task succeeds.
 func healthyAge(f fsm.Failures) task.Millis { return 2*f.Longest + 5*task.Second }
 

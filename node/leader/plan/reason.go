@@ -33,8 +33,8 @@ const (
 	KindFull          Kind = "full"
 	KindResources     Kind = "resources"   // the machine has too little free CPU, memory or disk space
 	KindGPUBusy       Kind = "gpu_busy"    // the machine's GPUs have too little room left
-	KindGPUKept       Kind = "gpu_kept"    // the room on the machine's GPUs is kept for a job that goes first
-	KindKept          Kind = "kept"        // other room on the machine, or the last vacancy of the queue, is kept for a job that goes first
+	KindGPUKept       Kind = "gpu_kept"    // the machine's GPUs are reserved for a job that goes first
+	KindKept          Kind = "kept"        // other capacity on the machine, or the last vacancy of the queue, is reserved for a job that goes first
 	KindPerMachine    Kind = "per_machine" // the machine runs as many shards of the queue as one machine may
 	KindStageLimit    Kind = "stage_limit" // the same for the stage's per_machine
 	KindShare         Kind = "share"       // the job's schedule holds its whole share of the machine
@@ -70,11 +70,11 @@ type Reason struct {
 	Kind        Kind
 	Held, Slots int         // how many slots of the machine are taken, and how many it has
 	Owner       task.NodeID // the machine that the shard is reserved for, if any
-	Restriction             // what the machine's standing in the stage says
+	Restriction             // from the machine's trackRecord in the stage
 	NeedMB      int         // KindMemory: what a task of the stage uses
 	Shell       string      // KindLacks: the shell for which the script was written, if the machine lacks it
 	KeptFor     task.JobID  // KindGPUKept and KindKept: the job that goes first
-	Keeps       bool        // the machine keeps room for this shard; on the others, smaller tasks may overtake it
+	Keeps       bool        // the machine has a reservation for this shard; on the others, smaller tasks may overtake it
 	Share       Share       // KindShare: that of the job's schedule; KindFull: the largest
 	Slower      Slower      // KindSlower: the estimates
 	Short       Shortage    // the resource that the machine has too little of, if any
@@ -97,6 +97,6 @@ type Shortage struct {
 	Give     int    // the amount that the machine makes available to shards
 	Whole    int    // the machine's total amount
 	Reserve  int    // the percentage of the machine that shards may not use
-	Booked   int    // the amount reserved for running shards
-	Taken    int    // the amount reserved for running shards or used by other programs
+	Booked   int    // the amount booked by running shards
+	Taken    int    // the amount booked by running shards or used by other programs
 }

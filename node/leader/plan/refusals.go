@@ -16,7 +16,8 @@ import (
 // stages that look for the same thing in the same way, so thousands of them cost no more attempts than a few. Other stages that need the same
 // thing try this machine last (mayAsk), because its check can take long, as for a share that hangs.
 
-// noteRefusal records that a machine has given back a shard of a stage for a lack.
+// noteRefusal records in Lacks that a machine has given back a shard because something is missing there. The record covers only this stage if the
+// need is particular to it, and else all stages with the same need.
 func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outcome, awake time.Duration) {
 	spec := &j.Spec.Stages[stage]
 	differsByTask := strings.Contains(o.Lacks.Name+searchOf(spec, o.Lacks), "LANJOBS_")
@@ -26,13 +27,13 @@ func (v *View) noteRefusal(j *fsm.Job, stage int, node task.NodeID, o task.Outco
 		v.Lacks.Note(node, spec, o, v.Now, awake)
 	}
 	key := stageLack(j, stage, "", lackRefusedBy)
-	if refusedBy := v.Lacks[key].refusedBy; isTyped(j) && !slices.Contains(refusedBy, node) {
+	if refusedBy := v.Lacks[key].refusedBy; isAdHocCommand(j) && !slices.Contains(refusedBy, node) {
 		v.Lacks[key] = Lack{Until: forever, refusedBy: append(slices.Clip(refusedBy), node)}
 	}
 }
 
-// Note records a refusal for all stages that need the same. If it is not known what was missing, everything that the stage needs counts
-// as missing.
+// Note records a node's refusal for all stages that need the same thing as spec. If the outcome does not say what was missing, everything that the
+// stage needs counts as missing.
 func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, now task.Instant, awake time.Duration) {
 	missing := spec.MachineNeeds()
 	if found := spec.Lacked(o.Lacks, o.Message); slices.Contains(missing, found) {
@@ -43,7 +44,8 @@ func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, now 
 	}
 }
 
-// searchOf returns the settings of a stage that decide whether a machine finds something. With another PATH, it may find the program.
+// searchOf returns, as a cache key, the settings of a stage that decide whether a machine finds what: user, environment files and variables. With
+// another PATH, the machine may find the program.
 func searchOf(spec *task.StageSpec, what task.Need) string {
 	search := spec.User + strings.Join(spec.EnvFiles, "\n")
 	usesPath := what.Kind == task.NeedProgram || what.Kind == task.NeedShell
@@ -56,7 +58,7 @@ func searchOf(spec *task.StageSpec, what task.Need) string {
 	return search
 }
 
-// NeedsKey returns a text that is equal for the stages for which the same refusals count.
+// NeedsKey returns a key that is equal for stages that need the same things of a machine, and so share their refusals.
 func NeedsKey(spec *task.StageSpec) string {
 	return fmt.Sprint(task.Map(spec.MachineNeeds(), func(what task.Need) lackKey { return needLack(spec, what, "") }))
 }
@@ -80,13 +82,14 @@ func later(a, b *Lack) *Lack {
 	return a
 }
 
-// mayAsk reports whether a stage that has no other machine tries one in spite of its refusal. Somebody may have installed the program
-// just before a new job. And lanjobs run ends a typed command only when each machine has refused that very job.
-func (s standing) mayAsk(refusal *Lack) bool {
+// mayAsk reports whether the stage may try this machine in spite of its refusal, if the stage has no other. That holds for a stage that opened
+// after the refusal, because somebody may have just installed the program. It also holds for an ad hoc command that the machine has not refused
+// itself, because lanjobs run gives up only when each machine has refused that very job.
+func (s trackRecord) mayAsk(refusal *Lack) bool {
 	isNewer := s.job.Stages[s.stage].Opened > refusal.at
-	needsOwnAnswer := isTyped(s.job) && !slices.Contains(s.Lacks[stageLack(s.job, s.stage, "", lackRefusedBy)].refusedBy, s.node)
+	needsOwnAnswer := isAdHocCommand(s.job) && !slices.Contains(s.Lacks[stageLack(s.job, s.stage, "", lackRefusedBy)].refusedBy, s.node)
 	return s.State.Nodes.Get(s.node).Online && (isNewer || needsOwnAnswer) // PlaceIfAwake must not wake a machine only to ask it
 }
 
-// isTyped reports whether a job is a command that was typed after "run --".
-func isTyped(j *fsm.Job) bool { return origin.Of(&j.Spec.Spec).Kind == origin.Command }
+// isAdHocCommand reports whether a job is a command that was typed after "run --".
+func isAdHocCommand(j *fsm.Job) bool { return origin.Of(&j.Spec.Spec).Kind == origin.Command }

@@ -6,16 +6,16 @@ import (
 	"lanjobs/fsm"
 )
 
-// watchSetups ends the cursor's stage if no machine is left to try its setup script.
-// Machines that are away do not count, or one closed laptop would make a job with a mistake in its script wait for days.
-func (p *placer) watchSetups(c *cursor) {
-	spec := c.spec()
+// expireIfSetupFails adds a command that ends the stage if its setup script has failed and no machine is left to try it. Machines that are away do
+// not count, or one closed laptop would make a job with a mistake in its script wait for days.
+func (p *placer) expireIfSetupFails(rs *readyStage) {
+	spec := rs.spec()
 	mayTry := func(m *member) bool {
-		kind, s := p.judgeStage(c.job.Queue(), spec, c.fit, m), p.standing(c.job, c.stage, m.id)
-		hasRefused := s.sharedRefusal != nil && !c.fit.has(m)
+		kind, s := p.judgeStage(rs.job.Queue(), spec, rs.eligible, m), p.trackRecord(rs.job, rs.stage, m.id)
+		hasRefused := s.sharedRefusal != nil && !rs.eligible.has(m)
 		return kind.canWorkSoon() && !hasRefused && !s.setupIsSpent()
 	}
-	if c.job.SetupHopeless(c.stage) && !slices.ContainsFunc(p.members, mayTry) {
-		p.hopeless = append(p.hopeless, &fsm.ExpireJob{Job: c.job.ID, SetupOf: spec.Name})
+	if rs.job.SetupHopeless(rs.stage) && !slices.ContainsFunc(p.members, mayTry) {
+		p.expirations = append(p.expirations, &fsm.ExpireJob{Job: rs.job.ID, SetupOf: spec.Name})
 	}
 }

@@ -40,7 +40,7 @@ func Split(v *View) []fsm.Command {
 	var out []fsm.Command
 	byID := func(a, b stageKey) int { return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.stage, b.stage)) }
 	for _, k := range slices.SortedFunc(maps.Keys(stages), byID) {
-		room := p.idleFor(v.State.Jobs.Get(k.job), k.stage) - wanted[k]
+		room := p.idleCapacity(v.State.Jobs.Get(k.job), k.stage) - wanted[k]
 		shards := stages[k]
 		slices.SortFunc(shards, func(a, b split) int {
 			return cmp.Or(cmp.Compare(b.left, a.left), cmp.Compare(a.lease.Ref.Shard, b.lease.Ref.Shard))
@@ -69,8 +69,8 @@ func worthSplitting(sh *fsm.Shard, left int64, now task.Instant) bool {
 	return perNumber*float64(left/2) > 2*startUp
 }
 
-// idleFor returns how many extra shards of a stage idle machines could start now. It returns 0 if the stage still has ready shards.
-func (p *placer) idleFor(j *fsm.Job, stage int) int {
+// idleCapacity returns how many extra shards of a stage idle machines could start now. It returns 0 if the stage still has ready shards.
+func (p *placer) idleCapacity(j *fsm.Job, stage int) int {
 	st, spec := &j.Stages[stage], &j.Spec.Stages[stage]
 	q := p.State.Queues.Get(j.Queue())
 	if j.Paused || j.Stops(stage) || st.Stopping || q.Room() <= 0 || j.NextReady(stage, 0) >= 0 {
@@ -79,7 +79,7 @@ func (p *placer) idleFor(j *fsm.Job, stage int) int {
 	f, room := p.machinesFor(j, stage), 0
 	for _, m := range f.candidates {
 		switch {
-		case !m.room(&f.need):
+		case !m.hasCapacity(&f.need):
 		case f.need.limits != nil: // a machine may have many free slots and room for only one such attempt
 			room++
 		default:

@@ -7,17 +7,17 @@ import (
 	"lanjobs/task"
 )
 
-// workload is the work of one machine, with the time at which each part is expected to end. It is built when a forecast first needs it, and
-// lasts for one decision: a shard that is booked in it has no claim to the machine.
+// workload is the work of one machine, with the time at which each part is expected to end. It is built when a forecast first needs it, and lasts
+// for one decision: a shard that is added to it has no claim to the machine.
 type workload struct {
 	slots    []slot
 	attempts []attempt
-	taken    int     // how many slots are in use or booked
+	taken    int     // how many slots are in use, really or in the forecast
 	load     float64 // the sum of the speed.Pace.Load of their tasks
 	link     float64 // when the transfers will have ended
 }
 
-// slot is a slot that is in use or booked.
+// slot is a slot that is in use, really or in the forecast. free is the time at which its task ends.
 type slot struct {
 	free  float64
 	stage *forecast
@@ -54,11 +54,11 @@ func (p *placer) workloadOf(m *member) *workload {
 	if m.workload != nil {
 		return m.workload
 	}
-	w, ending := &workload{taken: m.held}, m.ending()
+	w, ending := &workload{taken: m.slotsUsed}, m.endingFences()
 	m.workload = w
 	for _, l := range p.State.Leases.Of(m.id) {
 		j := p.State.Jobs.BySeq(l.Seq)
-		mf := p.forecastOf(j, l.Ref.Stage).machines[m.at]
+		mf := p.forecastOf(j, l.Ref.Stage).machines[m.index]
 		switch {
 		case l.NoSlot: // its end frees no slot
 		case slices.Contains(ending, l.Fence):
@@ -114,7 +114,7 @@ func (p *placer) addAttempt(w *workload, at *attempt) {
 	case unproven && mf.oldest < p.patience(mf.on):
 		left = mf.alone(at.Ref.Shard)
 	default:
-		w.slots = append(w.slots, slot{free: unknown, stage: mf.forecast})
+		w.slots = append(w.slots, slot{free: never, stage: mf.forecast})
 		return
 	}
 	w.slots = append(w.slots, slot{free: at.fetches + left*w.slowdown(mf), stage: mf.forecast})
@@ -123,17 +123,17 @@ func (p *placer) addAttempt(w *workload, at *attempt) {
 	mf.load += mf.pace.Load
 }
 
-// patience returns how long to wait for the first tasks of a stage on a machine.
+// patience returns for how long the first tasks of a stage on a machine are assumed to end soon: longer while the machine's CPU is busy.
 func (p *placer) patience(m *member) task.Millis {
-	usable := min(float64(p.speeds.Probe(m.id).MilliCPU)/1000, float64(m.held))
+	usable := min(float64(p.speeds.Probe(m.id).MilliCPU)/1000, float64(m.slotsUsed))
 	if usable > 0 && m.load.CPU > usable/2 {
 		return busyPatience
 	}
 	return idlePatience
 }
 
-// slowdown returns by which factor the tasks on the machine slow down one of a stage. The system gives each task an equal share of the
-// CPU, so one that needs less than that is not slowed down.
+// slowdown returns the factor, at least 1, by which the other tasks on the machine slow down a task of a stage. The system gives each task an equal
+// share of the CPU, so a task that needs less than that is not slowed down.
 func (w *workload) slowdown(mf *machineForecast) float64 {
 	return max(min(w.load, mf.pace.Load*float64(w.taken)), 1)
 }
@@ -144,19 +144,19 @@ func (w *workload) cpuShare(mf *machineForecast) float64 {
 	return min(max(unused, equal), 1)
 }
 
-// nextSlot returns the first slot that a shard of a stage could get, and when. A shard that lacks resources there can only take the slot of a
-// shard of its own stage, which frees the same resources. Work that is not timed may be over in a moment, so it does not wait long for other
-// stages.
+// nextSlot returns the index in w.slots of the first slot that a shard of a stage could get, or freeSlot, and in how many seconds, or never. A
+// shard that lacks resources there can only take the slot of a shard of its own stage, which frees the same resources. Work that is not timed may
+// be over in a moment, so it does not wait long for other stages.
 func (w *workload) nextSlot(mf *machineForecast, need *claim) (position int, free float64) {
 	m := mf.on
 	if m.quiet && m.free == 0 {
-		return freeSlot, unknown
+		return freeSlot, never
 	}
-	enough := m.enough(need)
-	if m.room(need) || enough && max(w.taken, m.held) < m.info.Slots {
+	enough := m.hasResources(need)
+	if m.hasCapacity(need) || enough && max(w.taken, m.slotsUsed) < m.info.Slots {
 		return freeSlot, 0
 	}
-	position, free = freeSlot, unknown
+	position, free = freeSlot, never
 	for i, s := range w.slots {
 		worthWaiting := s.stage.Timed() && (mf.Timed() || s.free < idlePatience.Seconds())
 		mayFollow := s.stage == mf.forecast || enough && worthWaiting

@@ -11,9 +11,9 @@ import (
 )
 
 // Left returns the planner's estimator of remaining times.
-func (e *Explainer) Left() *plan.Left {
+func (e *Explainer) Left() *plan.TimeEstimator {
 	if e.left == nil {
-		e.left = plan.NewLeft(e.plan)
+		e.left = plan.NewTimeEstimator(e.plan)
 	}
 	return e.left
 }

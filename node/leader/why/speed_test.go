@@ -24,7 +24,7 @@ func unequal(t *testing.T, shards int) (*cluster, *fsm.Job) {
 }
 
 func (c *cluster) asStranger() *Explainer {
-	return New(&plan.View{State: c.state, Now: c.state.Clock, Self: "leader", Stranger: true}, members{})
+	return New(&plan.View{State: c.state, Now: c.state.Clock, Self: "leader", NotLeader: true}, members{})
 }
 
 func TestWaitingForAFasterMachineIsNoWarning(t *testing.T) {

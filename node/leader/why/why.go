@@ -36,7 +36,7 @@ type Explainer struct {
 
 	plan     *plan.View
 	members  Members
-	left     *plan.Left           // created by Left on first use
+	left     *plan.TimeEstimator  // created by Left on first use
 	outlook  *plan.Outlook        // created by order on first use
 	compared int                  // how many jobs were compared to count those that are ahead
 	fits     map[string][]machine // caches which machines fit a set of requirements, because many jobs have the same

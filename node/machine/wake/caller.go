@@ -62,7 +62,7 @@ func (c *Caller) Run(ctx context.Context) error {
 	for async.Tick(ctx, c.cfg.Clock, lookEvery) {
 		var wanted []wakeplan.Call
 		c.cfg.Cluster.Look(func(w *wakeplan.Waking) {
-			if !w.Stranger && w.State.Nodes.UseWake() {
+			if !w.NotLeader && w.State.Nodes.UseWake() {
 				wanted = w.Calls()
 			}
 		})
@@ -84,7 +84,7 @@ func (c *Caller) WakeHeir(ctx context.Context) {
 	var heir wakeplan.Call
 	found := false
 	c.cfg.Cluster.Look(func(w *wakeplan.Waking) {
-		if !w.Stranger && w.State.Nodes.UseWake() {
+		if !w.NotLeader && w.State.Nodes.UseWake() {
 			heir, found = w.Heir()
 		}
 	})

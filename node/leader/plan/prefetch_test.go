@@ -24,7 +24,7 @@ func (b *board) mostHeld(o task.Outcome) (most int) {
 	return most
 }
 
-func TestOnlyShortShardsWithoutOtherLimitsAreHandedAhead(t *testing.T) {
+func TestOnlyShortShardsWithoutOtherLimitsArePrefetched(t *testing.T) {
 	ran := func(millis task.Millis) task.Outcome { return task.Outcome{End: task.EndExited, RunMillis: millis} }
 	for name, c := range map[string]struct {
 		change  func(*board, *task.StageSpec)

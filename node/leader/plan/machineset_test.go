@@ -106,7 +106,7 @@ func TestSmallAttemptsRunBesideBusyPrograms(t *testing.T) {
 	}
 }
 
-func TestGrantsReserveResources(t *testing.T) {
+func TestGrantsBookResources(t *testing.T) {
 	b := newBoard(t, big("n"))
 	b.submit("j", asking(task.Resources{MilliCPU: 1500}, 20), 50)
 	v := b.viewOf(task.Load{})
@@ -123,7 +123,7 @@ func TestGrantsReserveResources(t *testing.T) {
 
 // While an attempt with large resource needs runs, other attempts get only the remaining resources. Afterwards they fill all
 // slots again.
-func TestSmallAttemptsRespectReservedResources(t *testing.T) {
+func TestSmallAttemptsRespectBookedResources(t *testing.T) {
 	b := newBoard(t, big("n"))
 	b.submit("big", asking(task.Resources{MilliCPU: 2000}, 1), 90)
 	b.submit("small", plantest.Stage("s", 20, 300_000), 10)

@@ -131,7 +131,7 @@ func TestLargeAndSmallJobsOfOnePriorityTakeTurns(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatTheLargeJobNeedsIsKept(t *testing.T) {
+func TestOnlyWhatTheLargeJobNeedsIsReserved(t *testing.T) {
 	f := newFarm(t, withCards("leader"), withCards("pc"))
 	f.submit("old", stageAsking(4, task.Resources{MemoryMB: 5 * gib}), 10)
 	f.step()
@@ -148,7 +148,7 @@ func TestOnlyWhatTheLargeJobNeedsIsKept(t *testing.T) {
 	}
 }
 
-func TestNoRoomIsKeptBesideTheJobsOwnShard(t *testing.T) {
+func TestNothingIsReservedBesideTheJobsOwnShard(t *testing.T) {
 	f := newFarm(t, withCards("pc"))
 	f.submit("large", stageAsking(9, task.Resources{MemoryMB: 8 * gib}), 100)
 	f.step()
@@ -157,7 +157,7 @@ func TestNoRoomIsKeptBesideTheJobsOwnShard(t *testing.T) {
 	f.expect("[large@pc[] small@pc[] small@pc[]]")
 }
 
-func TestNoRoomIsKeptWhileOtherProgramsAreInTheWay(t *testing.T) {
+func TestNothingIsReservedWhileOtherProgramsAreInTheWay(t *testing.T) {
 	tier.Slow(t)
 	for name, resources := range map[string][2]task.Resources{
 		"processors": {{MilliCPU: 12_000}, {}},
@@ -191,7 +191,7 @@ func TestNoRoomIsKeptWhileOtherProgramsAreInTheWay(t *testing.T) {
 }
 
 // The machine has room for 80 % of its memory, and the waiting job needs 45 %.
-func TestSmallJobUsesRoomThatTheWaitingJobCannot(t *testing.T) {
+func TestSmallJobBackfillsWhatTheWaitingJobCannotUse(t *testing.T) {
 	for _, c := range []struct {
 		running []int // percent of the memory
 		small   int

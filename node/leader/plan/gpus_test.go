@@ -103,7 +103,7 @@ func (f *farm) why(job task.JobID) plan.Reason {
 	return plan.Explain(f.view(), job, 0, f.s.Jobs.Get(job).NextReady(0, 0))[0]
 }
 
-func TestSharesFillOneCardBeforeTheNext(t *testing.T) {
+func TestSharesFillOneGPUBeforeTheNext(t *testing.T) {
 	f := newFarm(t, withCards("pc", 6, 12, 12), withCards("nas"))
 	f.submit("q", gpuStage(5, 250), 50)
 	f.step()
@@ -115,7 +115,7 @@ func TestSharesFillOneCardBeforeTheNext(t *testing.T) {
 	}
 }
 
-func TestAShareNeverSpansCards(t *testing.T) {
+func TestAShareNeverSpansGPUs(t *testing.T) {
 	f := newFarm(t, withCards("pc", 8, 8))
 	st := gpuStage(3, 0)
 	st.Resources.GPUMemoryMB = 5 << 10
@@ -129,7 +129,7 @@ func TestAShareNeverSpansCards(t *testing.T) {
 	}
 }
 
-func TestWholeCardsDoNotStarveBehindQuarters(t *testing.T) {
+func TestWholeGPUsDoNotStarveBehindQuarters(t *testing.T) {
 	for _, c := range []struct {
 		name             string
 		cards, priority  int
@@ -163,7 +163,7 @@ func TestWholeCardsDoNotStarveBehindQuarters(t *testing.T) {
 	}
 }
 
-func TestJobsTakeTurnsOnOneCardAndFillIt(t *testing.T) {
+func TestJobsTakeTurnsOnOneGPUAndFillIt(t *testing.T) {
 	f := newFarm(t, withCards("pc", 12))
 	f.submit("w", gpuStage(100, 1000), 50)
 	f.step()
@@ -180,7 +180,7 @@ func TestJobsTakeTurnsOnOneCardAndFillIt(t *testing.T) {
 	}
 }
 
-func TestNoRoomIsKeptForAJobThatCannotUseIt(t *testing.T) {
+func TestNothingIsReservedForAJobThatCannotUseIt(t *testing.T) {
 	for name, block := range map[string]func(*farm){
 		"is paused": func(f *farm) { f.apply(&fsm.SetJob{Job: "w", Action: fsm.JobPause}) },
 		"has lower rank": func(f *farm) {
@@ -208,7 +208,7 @@ func TestNoRoomIsKeptForAJobThatCannotUseIt(t *testing.T) {
 	}
 }
 
-func TestACardGoesFromTaskToTaskBesideJobsThatWantItsSlot(t *testing.T) {
+func TestAGPUGoesFromTaskToTaskBesideJobsThatWantItsSlot(t *testing.T) {
 	pc := withCards("pc", 12)
 	pc.Slots = 3
 	f := newFarm(t, pc)
@@ -219,7 +219,7 @@ func TestACardGoesFromTaskToTaskBesideJobsThatWantItsSlot(t *testing.T) {
 	f.expect("[plain@pc[] plain@pc[] w@pc[0]]")
 }
 
-func TestTheCardOfAMacIsBookedAsMemoryToo(t *testing.T) {
+func TestTheGPUOfAMacIsBookedAsMemoryToo(t *testing.T) {
 	mac := withCards("mac", 10)
 	mac.GPUs[0].Vendor = task.GPUApple
 	for _, order := range [][]string{{"card", "memory"}, {"memory", "card"}} {
@@ -256,7 +256,7 @@ func TestQueueLimitPerMachine(t *testing.T) {
 }
 
 // Each plan is accepted whole, no GPU stands idle while all jobs wait, and every job ends.
-func TestRandomJobsOnCardsAllEnd(t *testing.T) {
+func TestRandomJobsOnGPUsAllEnd(t *testing.T) {
 	for seed := range int64(plantest.Seeds(40)) {
 		r := rand.New(rand.NewSource(seed + tier.FirstSeed()))
 		f := newFarm(t, withCards("leader", 8), withCards("pc", 12, 6), withCards("nas"), withCards("other"))
@@ -284,7 +284,7 @@ func TestRandomJobsOnCardsAllEnd(t *testing.T) {
 
 // The machines sleep, crash and come back with other GPUs, while leaders change. The sim fails if the processes that act on a GPU
 // have more than all of it.
-func TestCardsAreNeverOverusedWhateverHappens(t *testing.T) {
+func TestGPUsAreNeverOverusedWhateverHappens(t *testing.T) {
 	tier.Slow(t)
 	shared := 0
 	for seed := range int64(plantest.Seeds(30)) {

@@ -11,7 +11,7 @@ import (
 // distance: how much they differ. It gets no work while another machine may have a smaller distance. Otherwise it gets the work at once, with
 // a tolerance for its distance.
 
-// filesKey names what a distance was measured for.
+// filesKey identifies the files for which a distance was measured.
 type filesKey struct {
 	digest string // of the spec, because an update brings other files
 	shard  int    // wholeStage unless the files depend on the item
@@ -19,6 +19,7 @@ type filesKey struct {
 
 const wholeStage = -1
 
+// distanceKey returns the key under which Lacks stores how much a node's files differ, for a shard or for the whole stage.
 func distanceKey(j *fsm.Job, stage, shard int, node task.NodeID) lackKey {
 	if !j.Spec.Stages[stage].PrefersByItem() {
 		shard = wholeStage
@@ -33,6 +34,7 @@ func (l Lacks) noteDistance(j *fsm.Job, lease *fsm.Lease, o *task.Outcome) {
 	l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)] = Lack{Until: forever, What: o.Lacks, Message: o.Message}
 }
 
+// outdated reports whether a measured distance no longer applies, because the job was updated or the shard is done.
 func (k filesKey) outdated(j *fsm.Job, stage int) bool {
 	if k.digest != j.Spec.Digest {
 		return true
@@ -44,7 +46,7 @@ func (k filesKey) outdated(j *fsm.Job, stage int) bool {
 	return sh == nil || sh.State.Done()
 }
 
-// Tolerance returns how the files may differ for a lease that Place has just granted.
+// Tolerance returns by how much the machine's files may differ from the preferred ones, for a lease that Place has just granted.
 func (l Lacks) Tolerance(j *fsm.Job, lease *fsm.Lease) task.Tolerance {
 	if !j.Spec.Stages[lease.Ref.Stage].PrefersFiles() {
 		return task.Tolerance{}
@@ -52,8 +54,8 @@ func (l Lacks) Tolerance(j *fsm.Job, lease *fsm.Lease) task.Tolerance {
 	return task.Tolerance{Distance: l[distanceKey(j, lease.Ref.Stage, lease.Ref.Shard, lease.Node)].What.Distance(), Since: j.Submitted}
 }
 
-// worseFiles returns how the files of a machine differ, if a shard or the wholeStage should go to a machine whose files differ less. Otherwise
-// it returns nil. A machine that has given nothing back counts as having the preferred files.
+// worseFiles returns the record of how a node's files differ from the preferred ones, if a shard (or the wholeStage) should wait for a machine
+// whose files differ less. Otherwise it returns nil. A machine that has given nothing back counts as having the preferred files.
 func (v *View) worseFiles(j *fsm.Job, stage, shard int, node task.NodeID) *Lack {
 	if !j.Spec.Stages[stage].PrefersFiles() {
 		return nil
@@ -68,20 +70,20 @@ func (v *View) worseFiles(j *fsm.Job, stage, shard int, node task.NodeID) *Lack 
 	return nil
 }
 
-// withBestFiles returns f without the machines that have worse files than another for the cursor's shard.
-func (c *cursor) withBestFiles(f *fit) *fit {
-	if len(f.candidates) == 0 || !c.spec().PrefersByItem() {
+// withBestFiles returns f without the machines that have worse files than another machine for the current shard.
+func (rs *readyStage) withBestFiles(f *machineSet) *machineSet {
+	if len(f.candidates) == 0 || !rs.spec().PrefersByItem() {
 		return f
 	}
 	v := f.candidates[0].view
-	return f.excluding(func(node task.NodeID) bool { return v.worseFiles(c.job, c.stage, c.shard, node) != nil })
+	return f.excluding(func(node task.NodeID) bool { return v.worseFiles(rs.job, rs.stage, rs.shard, node) != nil })
 }
 
-// waitsForItsFiles reports whether a stage waits for a machine instead of running on worse files. It waits for a machine that is away only if its
-// files are known to be good. Otherwise one closed laptop would stop every job.
+// waitsForItsFiles reports whether a stage should wait for m instead of running on a machine with worse files. The stage waits for a machine that
+// is away only if that machine's files are known to be good. Otherwise one closed laptop would stop every job.
 func (v *View) waitsForItsFiles(j *fsm.Job, stage int, m *member) bool {
 	spec, st := &j.Spec.Stages[stage], &j.Stages[stage]
-	s := v.standing(j, stage, m.id)
+	s := v.trackRecord(j, stage, m.id)
 	if m.info.Slots == 0 || s.setupHasFailed() || s.ownRefusal != nil {
 		return false
 	}
@@ -91,18 +93,18 @@ func (v *View) waitsForItsFiles(j *fsm.Job, stage int, m *member) bool {
 		return false
 	}
 	hasOriginals := m.info.Name == spec.SameFiles.Home || slices.Contains(spec.SameFiles.Sharing, m.info.Name)
-	kind := v.judgeStage(j.Queue(), spec, v.fitting(j.Queue(), spec, nil), m)
+	kind := v.judgeStage(j.Queue(), spec, v.newMachineSet(j.Queue(), spec, nil), m)
 	if kind == "" && s.sharedRefusal != nil {
 		kind = KindLacks
 	}
 	switch kind {
 	case "", KindUnheard:
 		justLeft := m.quiet && len(v.State.Leases.Of(m.id)) == 0 // it counts as online for another minute
-		return !justLeft || hasOriginals || v.hasBegun(j, stage, m.id)
+		return !justLeft || hasOriginals || v.hasStartedStage(j, stage, m.id)
 	case KindAsleep, KindSilent, KindUnstable, KindDisk:
-		return hasOriginals || v.hasBegun(j, stage, m.id)
+		return hasOriginals || v.hasStartedStage(j, stage, m.id)
 	case KindDraining, KindYields, KindLacks:
-		return v.hasBegun(j, stage, m.id)
+		return v.hasStartedStage(j, stage, m.id)
 	}
 	return false
 }
@@ -155,8 +157,8 @@ func (v *View) mayTryWithWorseFiles(j *fsm.Job, l *fsm.Lease, lacked task.Need) 
 	return cannotRunStage(&j.Stages[stage], l.Node, lacked) && !historyIsCut(sh) && slices.ContainsFunc(v.members(), mayTry)
 }
 
-// hasBegun reports whether a machine has started a task of a stage.
-func (v *View) hasBegun(j *fsm.Job, stage int, node task.NodeID) bool {
+// hasStartedStage reports whether a machine has started a task of a stage.
+func (v *View) hasStartedStage(j *fsm.Job, stage int, node task.NodeID) bool {
 	st := &j.Stages[stage]
 	started := func(a task.AttemptRecord) bool {
 		end := a.Outcome.End

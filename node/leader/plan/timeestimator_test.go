@@ -9,7 +9,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestLeftIsCloseToTheRealEnd(t *testing.T) {
+func TestEstimatedTimeIsCloseToTheRealEnd(t *testing.T) {
 	for name, job := range map[string]chore{
 		"few":         equalShards(8, 60),
 		"many":        equalShards(72, 10),
@@ -21,7 +21,7 @@ func TestLeftIsCloseToTheRealEnd(t *testing.T) {
 		h.run(job)
 		c := h.begin(job)
 		h.pass(15 * task.Second)
-		got, ok := plan.NewLeft(h.view()).Stage(h.s.Jobs.Get(c.id), 0, nil)
+		got, ok := plan.NewTimeEstimator(h.view()).Stage(h.s.Jobs.Get(c.id), 0, nil)
 		if want := h.await(c) - 15; !ok || math.Abs(got-want) > 0.1*want {
 			t.Errorf("%s: %.1f s left (%v), want %.1f", name, got, ok, want)
 		}
@@ -32,18 +32,18 @@ func TestAloneIsCloseToTheBestMachine(t *testing.T) {
 	h, job := newHousehold(t, nas, laptop, pc), equalShards(72, 10)
 	c := h.begin(job)
 	h.await(c)
-	best, got := plan.NewLeft(h.view()).Alone(h.s.Jobs.Get(c.id))
+	best, got := plan.NewTimeEstimator(h.view()).Alone(h.s.Jobs.Get(c.id))
 	if want := h.bestAlone(job); best != "pc" || math.Abs(got-want) > 0.12*want {
 		t.Errorf("%s needs %.1f s, want pc and %.1f", best, got, want)
 	}
 	h.commit(&fsm.RetryJob{Job: c.id, Stage: "s", Shards: []task.Range{{}}, All: true})
 	h.pass(task.Minute)
-	if best, _ := plan.NewLeft(h.view()).Alone(h.s.Jobs.Get(c.id)); best != "" {
+	if best, _ := plan.NewTimeEstimator(h.view()).Alone(h.s.Jobs.Get(c.id)); best != "" {
 		t.Errorf("the retry of one shard is compared with all on %s", best)
 	}
 	c = h.begin(equalShards(1, 10))
 	h.await(c)
-	if best, _ := plan.NewLeft(h.view()).Alone(h.s.Jobs.Get(c.id)); best != "" {
+	if best, _ := plan.NewTimeEstimator(h.view()).Alone(h.s.Jobs.Get(c.id)); best != "" {
 		t.Errorf("a job of one machine is compared with %s", best)
 	}
 }

@@ -14,69 +14,71 @@ import (
 type candidate struct {
 	*member
 	prefers float64 // how many conditions of placement.prefer the machine meets
-	last    bool    // it leads the cluster, and so comes after all equally good choices
+	last    bool    // the machine leads the cluster, and so comes after all equally good choices
 	// onBattery means that it comes after the machines on mains (battery.go). It is false where each shard has a fixed machine.
 	onBattery bool
 }
 
-// fit is the set of machines that meet a stage's requirements, whether or not they are busy.
-type fit struct {
+// machineSet is the set of machines that meet a stage's requirements, whether or not they are busy, and what one attempt needs of them.
+type machineSet struct {
 	need       claim
-	shell      string      // for which the script was written
+	shell      string      // the shell for which the script was written
 	candidates []candidate // the leader's machine is at the end
 	// expected has the machines that meet the requirements too, but have not found a new leader yet. A shard may wait for them.
 	expected []candidate
 	// withFrozen is candidates before the frozen machines were taken out, or nil if none was (frozen.go).
-	withFrozen []candidate
-	suitable   []*member // all that meet the requirements, even if they are away
-	isUsedUp   bool      // this call of Place has found that no further attempt has room
-	isAllHeld  bool      // nor is any room left to hold
+	withFrozen      []candidate
+	suitable        []*member // all that meet the requirements, even if they are away
+	isExhausted     bool      // this call of Place has found that no machine has capacity for another attempt
+	isFullyReserved bool      // this call has found nothing left to reserve either
 }
 
-// machinesForShard returns those machines of the cursor's stage that may run the current shard.
-func (c *cursor) machinesForShard(now task.Instant) *fit {
-	if c.spec().Broadcast {
-		return c.fit.excluding(func(node task.NodeID) bool { return node != c.job.PinnedTo(c.stage, c.shard) })
+// machinesForShard returns the machines that may run the current shard: the pinned one in a broadcast, a narrowed set for a retry, and else all
+// eligible ones.
+func (rs *readyStage) machinesForShard(now task.Instant) *machineSet {
+	if rs.spec().Broadcast {
+		return rs.eligible.excluding(func(node task.NodeID) bool { return node != rs.job.PinnedTo(rs.stage, rs.shard) })
 	}
-	if history := c.history(); len(history) > 0 {
-		return c.forRetry(c.withBestFiles(c.fitForRetry()).afterMoves(history, now), history)
+	if history := rs.history(); len(history) > 0 {
+		return rs.narrowForRetry(rs.withBestFiles(rs.machinesForRetry()).afterMoves(history, now), history)
 	}
-	return c.fit
+	return rs.eligible
 }
 
-// fitKey is the key for caching which machines can run a stage. Stages that ask for the same share one fit.
-type fitKey struct {
+// requirementsKey is the key of placer.matchCache. Stages that ask for the same share one machineSet.
+type requirementsKey struct {
 	spec      *task.StageSpec // nil if the other fields say all that the stage asks for
 	queue     string
-	shell     string // for which the script was written
+	shell     string // the shell for which the script was written
 	resources task.Resources
 	require   string
 }
 
-// fitOf returns the machines that meet the requirements of a stage, without the restrictions of a particular job.
-func (p *placer) fitOf(queue string, spec *task.StageSpec) *fit {
-	key := fitKey{spec: spec, queue: queue}
+// matchingMachines returns the machines that meet the requirements of a stage, without the restrictions of a particular job. The result is cached
+// and shared.
+func (p *placer) matchingMachines(queue string, spec *task.StageSpec) *machineSet {
+	key := requirementsKey{spec: spec, queue: queue}
 	if len(spec.Prefer) == 0 && len(spec.MachineNeeds()) == 0 && !spec.Broadcast {
-		key = fitKey{queue: queue, shell: shell.WrittenFor(spec), resources: spec.Resources}
+		key = requirementsKey{queue: queue, shell: shell.WrittenFor(spec), resources: spec.Resources}
 		for _, r := range spec.Require {
 			key.require += r.String() + "\n"
 		}
 	}
-	f := p.fits[key]
+	f := p.matchCache[key]
 	if f == nil {
-		f = p.fitting(queue, spec, p.members)
-		p.fits[key] = f
+		f = p.newMachineSet(queue, spec, p.members)
+		p.matchCache[key] = f
 	}
 	return f
 }
 
-// machinesFor returns the machines that can run a stage of a job now, with their restrictions (standing.go).
-func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
+// machinesFor returns the machines that can run a stage of a job now, with their restrictions (trackrecord.go).
+func (p *placer) machinesFor(j *fsm.Job, stage int) *machineSet {
 	var excluded []*member
 	var lastChoice []*member      // those of excluded that the stage may ask in spite of a refusal
 	var perMachine []machineLimit // by member.at; nil if no machine has a limit
 	for _, m := range p.members {
-		exclusion, learned := p.standing(j, stage, m.id).restrictions()
+		exclusion, learned := p.trackRecord(j, stage, m.id).restrictions()
 		if exclusion.kind != "" {
 			excluded = append(excluded, m)
 			p.Memory.noteExclusion(exclusion.until, p.Now)
@@ -88,14 +90,14 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 			if perMachine == nil {
 				perMachine = make([]machineLimit, len(p.State.Nodes.All()))
 			}
-			perMachine[m.at] = limit
+			perMachine[m.index] = limit
 		}
 	}
 	spec := &j.Spec.Stages[stage]
-	f := p.fitWithout(excluded, j.Queue(), spec)
+	f := p.matchingWithout(excluded, j.Queue(), spec)
 	hasChoice := len(f.candidates)+len(f.expected) > 0 && !spec.Broadcast // in a broadcast, no machine can stand in for another
 	if !hasChoice && len(lastChoice) > 0 {
-		f = p.fitWithout(except(excluded, lastChoice), j.Queue(), spec)
+		f = p.matchingWithout(except(excluded, lastChoice), j.Queue(), spec)
 	}
 	f = p.withShare(f, j)
 	if perMachine == nil {
@@ -104,20 +106,21 @@ func (p *placer) machinesFor(j *fsm.Job, stage int) *fit {
 	return f.withStageLimit(&stageLimit{stageKey{j.ID, stage}, perMachine})
 }
 
-// fitWithout is like fitOf, but leaves some machines out.
-func (p *placer) fitWithout(excluded []*member, queue string, spec *task.StageSpec) *fit {
+// matchingWithout is like matchingMachines, but leaves out the excluded machines.
+func (p *placer) matchingWithout(excluded []*member, queue string, spec *task.StageSpec) *machineSet {
 	if len(excluded) == 0 {
-		return p.fitOf(queue, spec)
+		return p.matchingMachines(queue, spec)
 	}
-	return p.fitting(queue, spec, except(p.members, excluded))
+	return p.newMachineSet(queue, spec, except(p.members, excluded))
 }
 
+// except returns a copy of all without the machines in some.
 func except(all, some []*member) []*member {
 	return slices.DeleteFunc(slices.Clone(all), func(m *member) bool { return slices.Contains(some, m) })
 }
 
 // judgeStage returns why a machine cannot run any shard of a stage, or "" if it can.
-func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member) Kind {
+func (v *View) judgeStage(queue string, spec *task.StageSpec, f *machineSet, m *member) Kind {
 	switch {
 	case len(spec.Require) > 0 && len(task.Unmatched(spec.Require, m.info)) > 0:
 		return KindRequire
@@ -135,12 +138,12 @@ func (v *View) judgeStage(queue string, spec *task.StageSpec, f *fit, m *member)
 	return ""
 }
 
-// fitting returns the machines that can run a stage of a job in a queue.
-func (v *View) fitting(queue string, spec *task.StageSpec, members []*member) *fit {
-	f := &fit{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
+// newMachineSet returns the set of those members that can run a stage in a queue. With nil members, it only computes what an attempt needs.
+func (v *View) newMachineSet(queue string, spec *task.StageSpec, members []*member) *machineSet {
+	f := &machineSet{need: claimOf(spec), shell: shell.WrittenFor(spec), candidates: make([]candidate, 0, len(members))}
 	f.suitable = make([]*member, 0, len(members))
 	f.need.limits = v.limitsOf(queue, spec)
-	f.need.mayTakeAllCores = v.fitsNoOffer(queue, spec, f)
+	f.need.mayTakeAllCores = v.exceedsUsableCPUs(queue, spec, f)
 	q := v.State.Queues.Get(queue)
 	fixedBalance := q != nil && q.Balance.Fixed()
 	candidateOf := func(m *member) candidate {
@@ -178,37 +181,37 @@ func prefers(spec *task.StageSpec, m *member) float64 {
 	return float64(len(spec.Prefer) - len(task.Unmatched(spec.Prefer, m.info)))
 }
 
-// excluding returns the machines for which excluded returns false.
-func (f *fit) excluding(excluded func(task.NodeID) bool) *fit {
+// excluding returns a new set without the machines for which excluded returns true.
+func (f *machineSet) excluding(excluded func(task.NodeID) bool) *machineSet {
 	keep := func(machines []candidate) []candidate {
 		return slices.DeleteFunc(slices.Clone(machines), func(m candidate) bool { return excluded(m.id) })
 	}
-	return &fit{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected)}
+	return &machineSet{need: f.need, candidates: keep(f.candidates), expected: keep(f.expected)}
 }
 
 // has reports whether a machine is one of the set.
-func (f *fit) has(m *member) bool {
+func (f *machineSet) has(m *member) bool {
 	is := func(c candidate) bool { return c.member == m }
 	return slices.ContainsFunc(f.candidates, is) || slices.ContainsFunc(f.expected, is)
 }
 
 // full reports whether no machine has the capacity for one more attempt. Machines that have stopped asking for work count as full.
-func (f *fit) full() bool {
+func (f *machineSet) full() bool {
 	return !slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.asksSoon(&f.need) })
 }
 
-// asksSoon reports whether a machine has the capacity for one more attempt, and asks for work now or in a moment. A slot that is kept for
-// the next call does not count: it may go to other work, while a lower priority takes the slot that the attempt has left free.
+// asksSoon reports whether a machine has the capacity for one more attempt, and asks for work now or in a moment. A slot that is withheld for the
+// next call does not count: it may go to other work, while a lower priority takes the slot that the attempt has left free.
 func (m *member) asksSoon(need *claim) bool {
-	isKept := !need.noSlot && m.held+m.withheld >= m.info.Slots
-	return !m.quiet && !isKept && !m.isFull(need) && m.enough(need)
+	isKept := !need.noSlot && m.slotsUsed+m.withheld >= m.info.Slots
+	return !m.quiet && !isKept && !m.isFull(need) && m.hasResources(need)
 }
 
-// leavesNoRoom reports whether this call of Place has found that no job can start a stage with this fit. A frozen machine may still stand in for
-// one that a job must avoid.
-func (f *fit) leavesNoRoom() bool { return f.isUsedUp && f.withFrozen == nil }
+// isKnownFull reports whether this call of Place has already found that no stage with these requirements can start. It is false while frozen
+// machines are set aside, because one may still replace a machine that a job must avoid.
+func (f *machineSet) isKnownFull() bool { return f.isExhausted && f.withFrozen == nil }
 
-// anyRoom reports whether some machine can take one more attempt now.
-func (f *fit) anyRoom() bool {
-	return slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.room(&f.need) })
+// anyCapacity reports whether some machine can take one more attempt now.
+func (f *machineSet) anyCapacity() bool {
+	return slices.ContainsFunc(f.candidates, func(m candidate) bool { return m.hasCapacity(&f.need) })
 }

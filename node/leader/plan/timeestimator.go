@@ -8,19 +8,19 @@ import (
 	"lanjobs/task"
 )
 
-// Left estimates how long stages still take, from the forecasts and workloads of placement. An estimate changes no workload, so one Left
-// serves a whole list of jobs. It is valid as long as its View.
-type Left struct{ p *placer }
+// TimeEstimator estimates how long stages still take, by simulating their shards on the forecasts and workloads of placement. An estimate changes
+// no workload, so one TimeEstimator serves a whole list of jobs. It is valid as long as its View.
+type TimeEstimator struct{ p *placer }
 
-// NewLeft returns the estimator for a view.
-func NewLeft(v *View) *Left { return &Left{newPlacer(v)} }
+// NewTimeEstimator returns the estimator for a view.
+func NewTimeEstimator(v *View) *TimeEstimator { return &TimeEstimator{newPlacer(v)} }
 
-// maxPlayed is how many shards of a stage are simulated one by one. For the rest, a sample gives the rate of each machine.
-const maxPlayed = 256
+// maxSimulated is how many shards of a stage are simulated one by one. For the rest, a sample gives the rate of each machine.
+const maxSimulated = 256
 
 // Stage returns the seconds that an unfinished stage still takes. If the stage has no shards yet, the estimate uses those of the same stage
 // in the job earlier, which may be nil. ok is false if the forecast cannot tell.
-func (l *Left) Stage(j *fsm.Job, stage int, earlier *fsm.Job) (seconds float64, ok bool) {
+func (l *TimeEstimator) Stage(j *fsm.Job, stage int, earlier *fsm.Job) (seconds float64, ok bool) {
 	if !l.canSimulate(j, stage) {
 		return 0, false
 	}
@@ -36,24 +36,24 @@ func (l *Left) Stage(j *fsm.Job, stage int, earlier *fsm.Job) (seconds float64, 
 	if running < j.Stages[stage].Active() {
 		return 0, false
 	}
-	seconds = play(lanes, sampleOf(st, state), int(st.Counts[state]))
-	return seconds, seconds < unknown
+	seconds = simulate(lanes, sampleOf(st, state), int(st.Counts[state]))
+	return seconds, seconds < never
 }
 
 // canSimulate reports whether lanes can simulate a stage. Lanes know neither GPUs nor shards that are bound to a machine.
-func (l *Left) canSimulate(j *fsm.Job, stage int) bool {
+func (l *TimeEstimator) canSimulate(j *fsm.Job, stage int) bool {
 	spec, q := &j.Spec.Stages[stage], l.p.State.Queues.Get(j.Queue())
 	return q != nil && !q.Balance.Fixed() && !spec.Broadcast && spec.Resources.Cards() == 0
 }
 
-// atOnce returns how many shards of a stage may run in the whole cluster.
-func (l *Left) atOnce(j *fsm.Job, stage int) int {
+// clusterConcurrency returns how many shards of a stage may run in the whole cluster.
+func (l *TimeEstimator) clusterConcurrency(j *fsm.Job, stage int) int {
 	return min(cmp.Or(j.Spec.Stages[stage].Parallelism, task.MaxShards), cmp.Or(l.p.State.Queues.Get(j.Queue()).Max, task.MaxShards))
 }
 
-// width returns how many shards of a stage an idle machine runs at once.
-func (l *Left) width(j *fsm.Job, stage int, m *member) int {
-	spec, most := &j.Spec.Stages[stage], min(m.info.Slots, l.atOnce(j, stage))
+// machineConcurrency returns how many shards of a stage an idle machine runs at once.
+func (l *TimeEstimator) machineConcurrency(j *fsm.Job, stage int, m *member) int {
+	spec, most := &j.Spec.Stages[stage], min(m.info.Slots, l.clusterConcurrency(j, stage))
 	most = min(most, cmp.Or(spec.PerMachine, most), cmp.Or(l.p.State.Queues.Get(j.Queue()).PerMachine, most))
 	if need := m.unstatedMemoryNeed(j, stage); need > 0 {
 		most = min(most, max(m.usable(memory, m.info.MemoryMB)/need, 1))
@@ -71,14 +71,14 @@ func (l *Left) width(j *fsm.Job, stage int, m *member) int {
 	return most
 }
 
-// busyLanes returns a lane for each machine of a stage, and how many running attempts with a known end they have. Other jobs are assumed to
-// keep their slots. If not all free slots may be used, the fastest machines get them.
-func (l *Left) busyLanes(j *fsm.Job, f *forecast) (lanes []*lane, running int) {
+// busyLanes returns a lane for each machine of a stage, filled with the stage's running attempts. running counts those attempts that have a known
+// end. Other jobs are assumed to keep their slots. If not all free slots may be used, the fastest machines get them.
+func (l *TimeEstimator) busyLanes(j *fsm.Job, f *forecast) (lanes []*lane, running int) {
 	for _, m := range l.p.machinesFor(j, f.stage).candidates {
-		lanes = append(lanes, &lane{machineForecast: f.machines[m.at]})
+		lanes = append(lanes, &lane{machineForecast: f.machines[m.index]})
 	}
 	slices.SortStableFunc(lanes, func(a, b *lane) int { return cmp.Compare(a.alone(0), b.alone(0)) })
-	spare := l.atOnce(j, f.stage) - j.Stages[f.stage].Active()
+	spare := l.clusterConcurrency(j, f.stage) - j.Stages[f.stage].Active()
 	for _, n := range lanes {
 		usable := n.on.info.Slots
 		for _, a := range l.p.workloadOf(n.on).attempts {
@@ -90,45 +90,45 @@ func (l *Left) busyLanes(j *fsm.Job, f *forecast) (lanes []*lane, running int) {
 				running++
 			}
 		}
-		for width := min(usable, l.width(j, f.stage, n.on)); len(n.free) < width && spare > 0; spare-- {
+		for width := min(usable, l.machineConcurrency(j, f.stage, n.on)); len(n.free) < width && spare > 0; spare-- {
 			n.free = append(n.free, 0)
 		}
 	}
 	return lanes, running
 }
 
-// piece is a shard to book. It takes factor times as long as its forecast says.
-type piece struct {
+// sampledShard is a shard to simulate. It takes factor times as long as its forecast says.
+type sampledShard struct {
 	shard  int
 	factor float64
 }
 
 // sampleOf returns up to about maxPlayed shards in a state, from all over a stage. It may miss the last few of a huge stage; then the
 // last shard stands for them.
-func sampleOf(st *fsm.Stage, state task.ShardState) (sample []piece) {
-	const maxLooks = 16 * maxPlayed
+func sampleOf(st *fsm.Stage, state task.ShardState) (sample []sampledShard) {
+	const maxLooks = 16 * maxSimulated
 	count := int(st.Counts[state])
-	step := 1 + max((count-1)/maxPlayed, st.Len()/maxLooks)
+	step := 1 + max((count-1)/maxSimulated, st.Len()/maxLooks)
 	for k := 0; k < st.Len() && len(sample) < count; k += step {
 		if st.At(k).State == state {
-			sample = append(sample, piece{k, 1})
+			sample = append(sample, sampledShard{k, 1})
 		}
 	}
 	if len(sample) == 0 && count > 0 {
-		return []piece{{st.Len() - 1, 1}}
+		return []sampledShard{{st.Len() - 1, 1}}
 	}
 	return sample
 }
 
-// lane is the part of a machine that one stage uses.
+// lane simulates the part of a machine that one stage uses. Its times are seconds from now.
 type lane struct {
 	*machineForecast
 	free      []float64 // when each slot is free
 	cpu, link float64   // when the CPU and the link are free
 }
 
-// needs returns how long a piece occupies a slot, the whole CPU, and the link.
-func (n *lane) needs(x piece) (slot, cpu, link float64) {
+// needs returns for how many seconds a shard occupies a slot, the whole CPU, and the link.
+func (n *lane) needs(x sampledShard) (slot, cpu, link float64) {
 	run := x.factor * n.alone(x.shard)
 	if n.rate > 0 {
 		link = (float64(n.job.OwnBytes(n.stage, x.shard)) + n.Results()) / n.rate
@@ -136,13 +136,14 @@ func (n *lane) needs(x piece) (slot, cpu, link float64) {
 	return link + run + overhead, run * n.pace.Load, link
 }
 
-// end returns when the lane would finish a piece, by the rule of placer.finishOn.
-func (n *lane) end(x piece) float64 {
+// end returns when the lane would finish a shard, by the rule of placer.finishOn.
+func (n *lane) end(x sampledShard) float64 {
 	slot, cpu, _ := n.needs(x)
 	return max(max(slices.Min(n.free), n.link)+slot, n.cpu+cpu)
 }
 
-func (n *lane) book(x piece) {
+// add schedules a shard on the lane's earliest free slot.
+func (n *lane) add(x sampledShard) {
 	_, cpu, link := n.needs(x)
 	start := slices.Min(n.free)
 	n.free[slices.Index(n.free, start)] = n.end(x)
@@ -150,8 +151,8 @@ func (n *lane) book(x piece) {
 	n.link = max(start, n.link) + link
 }
 
-// perSecond returns how many pieces like those of a sample the lane finishes in a second.
-func (n *lane) perSecond(sample []piece) float64 {
+// perSecond returns the lane's throughput: how many shards like those of a sample it finishes in a second.
+func (n *lane) perSecond(sample []sampledShard) float64 {
 	var seconds float64
 	for _, x := range sample {
 		slot, cpu, link := n.needs(x)
@@ -160,39 +161,40 @@ func (n *lane) perSecond(sample []piece) float64 {
 	return float64(len(sample)) / seconds
 }
 
-// play simulates count further shards like those of the sample, and returns when the lanes have finished all their work.
-func play(lanes []*lane, sample []piece, count int) (end float64) {
+// simulate schedules count further shards like those of the sample, each on the lane that would finish it first (list scheduling). It returns the
+// seconds until all lanes are done, or never if no lane has a slot.
+func simulate(lanes []*lane, sample []sampledShard, count int) (end float64) {
 	lanes = slices.DeleteFunc(lanes, func(n *lane) bool { return len(n.free) == 0 })
 	if len(lanes) == 0 {
-		return unknown
+		return never
 	}
 	if f := lanes[0].forecast; f.job.Stages[f.stage].Sorted() {
-		slices.SortStableFunc(sample, func(a, b piece) int {
+		slices.SortStableFunc(sample, func(a, b sampledShard) int {
 			return cmp.Compare(f.job.SizeOf(f.stage, b.shard), f.job.SizeOf(f.stage, a.shard))
 		})
 	}
-	played := min(count, maxPlayed)
-	for i := range played {
-		x := sample[i*len(sample)/played]
-		slices.MinFunc(lanes, func(a, b *lane) int { return cmp.Compare(a.end(x), b.end(x)) }).book(x)
+	simulated := min(count, maxSimulated)
+	for i := range simulated {
+		x := sample[i*len(sample)/simulated]
+		slices.MinFunc(lanes, func(a, b *lane) int { return cmp.Compare(a.end(x), b.end(x)) }).add(x)
 	}
 	for _, n := range lanes {
 		end = max(end, slices.Max(n.free))
 	}
-	if count == played {
+	if count == simulated {
 		return end
 	}
 	var perSecond float64
 	for _, n := range lanes {
 		perSecond += n.perSecond(sample)
 	}
-	return end + float64(count-played)/perSecond
+	return end + float64(count-simulated)/perSecond
 }
 
 // Alone returns the machine that would have run a successful job soonest by itself, and in how many seconds. A stage that a machine cannot
 // run, or that is not timed, counts as long as it took. best is "" if the machines shared no timed stage, if stages ran side by side, or if a
 // user has run a part of the job again.
-func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
+func (l *TimeEstimator) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 	totals, able := map[task.NodeID]float64{}, map[task.NodeID]bool{}
 	var ended task.Instant
 	for i := range j.Stages {
@@ -201,7 +203,7 @@ func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 			continue
 		}
 		follows := ended == 0 || st.Opened == ended
-		retried := slices.ContainsFunc(sampleOf(st, task.ShardSucceeded), func(x piece) bool {
+		retried := slices.ContainsFunc(sampleOf(st, task.ShardSucceeded), func(x sampledShard) bool {
 			return st.At(x.shard).Tries > 0 && st.At(x.shard).Granted < st.Opened
 		})
 		if !follows || retried || !l.canSimulate(j, i) {
@@ -226,7 +228,7 @@ func (l *Left) Alone(j *fsm.Job) (best task.NodeID, seconds float64) {
 
 // stageAlone returns how long each machine would have needed for a finished stage. The forecast gives only the ratios of the machines.
 // The length of each shard is the measured one, because its size may say nothing.
-func (l *Left) stageAlone(j *fsm.Job, stage int) map[task.NodeID]float64 {
+func (l *TimeEstimator) stageAlone(j *fsm.Job, stage int) map[task.NodeID]float64 {
 	st, f := &j.Stages[stage], l.p.forecastOf(j, stage)
 	if !f.Timed() {
 		return nil
@@ -238,15 +240,16 @@ func (l *Left) stageAlone(j *fsm.Job, stage int) map[task.NodeID]float64 {
 	may, times := l.p.machinesFor(j, stage), map[task.NodeID]float64{}
 	for _, m := range l.p.members {
 		if st.ShareOf(m.id).Succeeded > 0 || slices.ContainsFunc(may.candidates, func(c candidate) bool { return c.member == m }) {
-			idle := &lane{machineForecast: f.machines[m.at], free: make([]float64, l.width(j, stage, m))}
-			times[m.id] = play([]*lane{idle}, sample, int(st.Counts[task.ShardSucceeded]))
+			idle := &lane{machineForecast: f.machines[m.index], free: make([]float64, l.machineConcurrency(j, stage, m))}
+			times[m.id] = simulate([]*lane{idle}, sample, int(st.Counts[task.ShardSucceeded]))
 		}
 	}
 	return times
 }
 
-// measuredFactor returns the piece.factor of a finished shard. It leaves out the time of transfers, and the delay by other tasks on the machine.
-func (l *Left) measuredFactor(f *forecast, shard int) float64 {
+// measuredFactor returns how many times longer than forecast a finished shard has run. It leaves out the time of transfers, and the delay by other
+// tasks on the machine. The result is 0 for a shard that did not run, and 1 without a measurement.
+func (l *TimeEstimator) measuredFactor(f *forecast, shard int) float64 {
 	st := &f.job.Stages[f.stage]
 	sh := st.At(shard)
 	if sh.Tries == 0 || sh.Skipped() != "" {
