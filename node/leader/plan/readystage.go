@@ -179,7 +179,7 @@ func (rs *readyStage) oneAtATime() bool {
 // userExpectsOrder reports whether the user may rely on shards starting in order, because the output is read in order, or the stage or its queue
 // limits concurrency.
 func (rs *readyStage) userExpectsOrder() bool {
-	return rs.job.Spec.Reader == task.ReaderInOrder || rs.spec().Parallelism > 0 || rs.queue.Max > 0 || rs.queue.PerMachine > 0
+	return rs.job.Spec.Reader == task.ReaderInOrder || rs.spec().Parallelism > 0 || hasLimit(rs.queue.Queue)
 }
 
 // startsInOrder reports whether the shards of the stage should start in the order in which nextShard returns them.
