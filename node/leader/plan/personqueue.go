@@ -111,17 +111,17 @@ func (o *order) firstStartable(pq *personQueue) *readyStage {
 		if len(pq.stages) == 0 {
 			break
 		}
-		c := pq.stages[0]
-		if o.updateSortKey(c) {
+		rs := pq.stages[0]
+		if o.updateSortKey(rs) {
 			pq.stages.FixFirst()
 			continue
 		}
-		if o.hasCapacity(c) {
-			return c
+		if o.hasCapacity(rs) {
+			return rs
 		}
-		o.dequeue(c)
-		if c.mayReserve() && (pq.lock == nil || o.findReservation(c) != nil) {
-			pq.blocked = append(pq.blocked, c)
+		o.dequeue(rs)
+		if rs.mayReserve() && (pq.lock == nil || o.findReservation(rs) != nil) {
+			pq.blocked = append(pq.blocked, rs)
 		}
 	}
 	return nil

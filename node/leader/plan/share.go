@@ -95,7 +95,8 @@ func (m *member) competitorsOf(key scheduleKey) (n int) {
 	return n
 }
 
-// hasCompetitorsWithoutTask reports whether at least n schedules that compete with the schedule of key have no task of its kind on the machine.
+// hasCompetitorsWithoutTask reports whether at least n schedules that compete with the schedule of key have no task of its kind
+// on the machine.
 func (m *member) hasCompetitorsWithoutTask(key scheduleKey, n int) bool {
 	for _, sc := range m.view.State.Schedules.All() {
 		holdsNone := m.tasksOf(scheduleKey{name: sc.Name, noSlot: key.noSlot}) == 0
@@ -109,7 +110,8 @@ func (m *member) hasCompetitorsWithoutTask(key scheduleKey, n int) bool {
 	return false
 }
 
-// isCompetitor reports whether sc competes with the schedule of key: sc is another schedule, is not paused, and may need a task of the same kind on the machine.
+// isCompetitor reports whether sc competes with the schedule of key: sc is another schedule, is not paused, and may need a task of the same
+// kind on the machine.
 func (m *member) isCompetitor(sc *fsm.Schedule, key scheduleKey) bool {
 	return sc.Name != key.name && !sc.Paused && m.mayRunHere(&sc.Spec.Spec, key.noSlot)
 }
