@@ -104,14 +104,6 @@ func (a *Alerts) channelIndex(name string) (int, bool) {
 	return slices.BinarySearchFunc(a.Channels, name, func(c *task.Channel, name string) int { return strings.Compare(c.Name, name) })
 }
 
-// PublicName returns the name of the cluster, or the machine's name if it runs standalone.
-func (s *State) PublicName() string {
-	if len(s.Nodes.list) == 0 {
-		return s.Cluster.Name
-	}
-	return cmp.Or(s.Cluster.Name, s.Nodes.list[0].Name())
-}
-
 // updateFailing updates Alerts.Failing after a job has ended: a failure records the job under its name, and a success removes that name. Cancelled
 // jobs are ignored.
 func (a *Alerts) updateFailing(j *Job, uptime task.Millis) {
@@ -397,4 +389,9 @@ func (c *SetAlertRule) apply(s *State) Result {
 	a.Rules = rules
 	s.emit(task.Event{Kind: task.EventRuleSet, Reason: r.Rule, To: string(r.Severity), By: clipText(c.By)})
 	return Result{}
+}
+
+// clearNotified removes a channel from Told, the list of channels that were notified about the alert.
+func (al *Alert) clearNotified(channel string) {
+	al.Told = without(al.Told, func(t Told) bool { return t.Channel == channel })
 }

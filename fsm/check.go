@@ -339,3 +339,26 @@ func (ix *resultIndex) equal(other *resultIndex) bool {
 	}
 	return len(ix.byName) == len(other.byName) && ix.total == other.total && ix.failed == other.failed && ix.untouched == other.untouched
 }
+
+// gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.
+func (c *checker) gpus() {
+	for _, n := range c.s.Nodes.list {
+		for _, l := range c.s.Leases.Of(n.Info.ID) {
+			j := c.s.Jobs.BySeq(l.Seq)
+			if has := len(j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs()); has != j.Spec.Stages[l.Ref.Stage].Resources.Cards() {
+				c.add("lease %d has the wrong number of GPUs: %d", l.Fence, has)
+			}
+		}
+		var cards []Card
+		c.s.EachBooking(n.Info.ID, func(l *Lease, held task.GPU, share task.GPUShare) {
+			i := slices.IndexFunc(cards, func(card Card) bool { return MayOverlap(card.GPU, held) })
+			if i < 0 {
+				i, cards = len(cards), append(cards, Card{GPU: held})
+			}
+			if !SameCard(cards[i].GPU, held) || !cards[i].Takes(share) {
+				c.add("lease %d books GPU %d of node %s beyond its size", l.Fence, held.Index, n.Info.ID)
+			}
+			cards[i].Booked = cards[i].Booked.Plus(share)
+		})
+	}
+}

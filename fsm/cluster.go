@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 
 	"lanjobs/task"
@@ -133,3 +134,14 @@ func (c *NewGeneration) apply(s *State) Result {
 	s.emit(task.Event{Kind: task.EventClusterInit, Reason: "generation " + strconv.FormatUint(next, 10) + ": " + clipText(c.Reason), By: clipText(c.By)})
 	return Result{}
 }
+
+// PublicName returns the name of the cluster, or the machine's name if it runs standalone.
+func (s *State) PublicName() string {
+	if len(s.Nodes.list) == 0 {
+		return s.Cluster.Name
+	}
+	return cmp.Or(s.Cluster.Name, s.Nodes.list[0].Name())
+}
+
+// NewestFence returns the highest fence that was granted.
+func (s *State) NewestFence() task.Fence { return s.Cluster.newestFence() }

@@ -83,31 +83,6 @@ func (c *Grant) gpusToReserve(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 	return held, len(held) == r.Cards()
 }
 
-// Needs returns the level that the command needs.
-func (c *Grant) Needs() task.Feature {
-	switch {
-	case len(c.GPUs) > 0:
-		return task.GPUs
-	case c.Ahead:
-		return task.Ahead
-	}
-	return task.Feature{}
-}
-
-// Needs returns the level that the command needs.
-func (c *RegisterNode) Needs() task.Feature {
-	if c.Rebooted {
-		return Warnings
-	}
-	if c.Row != nil {
-		return CrashRows
-	}
-	if c.Info.TellsOfGPUs() {
-		return task.GPUs
-	}
-	return task.Feature{}
-}
-
 // hasValidGPUs reports whether the GPUs that a node announces are within the limits, are of one vendor, and have unique indexes and ids.
 func hasValidGPUs(n *task.NodeInfo) bool {
 	if len(n.GPUs) > task.MaxGPUs || len(n.GPUs) > 0 && n.GPUsOff {
@@ -163,27 +138,4 @@ func (s *State) gpuLevel() int {
 		return task.GPUs.Level
 	}
 	return task.FirstLevel
-}
-
-// gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.
-func (c *checker) gpus() {
-	for _, n := range c.s.Nodes.list {
-		for _, l := range c.s.Leases.Of(n.Info.ID) {
-			j := c.s.Jobs.BySeq(l.Seq)
-			if has := len(j.Shard(l.Ref.Stage, l.Ref.Shard).GPUs()); has != j.Spec.Stages[l.Ref.Stage].Resources.Cards() {
-				c.add("lease %d has the wrong number of GPUs: %d", l.Fence, has)
-			}
-		}
-		var cards []Card
-		c.s.EachBooking(n.Info.ID, func(l *Lease, held task.GPU, share task.GPUShare) {
-			i := slices.IndexFunc(cards, func(card Card) bool { return MayOverlap(card.GPU, held) })
-			if i < 0 {
-				i, cards = len(cards), append(cards, Card{GPU: held})
-			}
-			if !SameCard(cards[i].GPU, held) || !cards[i].Takes(share) {
-				c.add("lease %d books GPU %d of node %s beyond its size", l.Fence, held.Index, n.Info.ID)
-			}
-			cards[i].Booked = cards[i].Booked.Plus(share)
-		})
-	}
 }

@@ -144,11 +144,6 @@ func (c *StartNotification) apply(s *State) Result {
 	return Result{}
 }
 
-// clearNotified removes a channel from Told, the list of channels that were notified about the alert.
-func (al *Alert) clearNotified(channel string) {
-	al.Told = without(al.Told, func(t Told) bool { return t.Channel == channel })
-}
-
 // FinishNotification records the result of sending a notification. A failed notification stays queued for retries for up to a day.
 type FinishNotification struct {
 	Channel string

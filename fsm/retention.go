@@ -299,9 +299,6 @@ func (s *State) RemovedFiles(since uint64) (files []RemovedFile) {
 	return files
 }
 
-// NewestFence returns the highest fence that was granted.
-func (s *State) NewestFence() task.Fence { return s.Cluster.newestFence() }
-
 // ForgottenFences returns the subset of fences that were granted, but belong to no attempt of a stored job. Nobody can ask for the output of those
 // attempts, now or later. It scans all shards.
 func (s *State) ForgottenFences(fences []task.Fence) []task.Fence {
