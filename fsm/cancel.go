@@ -295,9 +295,9 @@ func (sh *Shard) WasCancelled() bool { return sh.Cancel() != nil }
 
 // cancelledWork counts the failed shards of a stage that a person has cancelled.
 type cancelledWork struct {
-	shards  int64
-	items   int64 // the lengths of their ranges
-	excused int64 // how many of their items have an excuse
+	shards int64
+	items  int64 // the lengths of their ranges
+	exempt int64 // how many of their items are exempt
 }
 
 // countCancelled adds a failed shard that a person has cancelled to Stage.cancelled (by is 1), or removes it (by is -1). The shard's cancel mark
@@ -306,16 +306,16 @@ func (e shardEdit) countCancelled(by int64) {
 	r, _ := e.j.RangeOf(e.i, e.k)
 	e.st.cancelled.shards += by
 	e.st.cancelled.items += by * r.Len()
-	e.st.cancelled.excused += by * e.j.exemptItemCount(e.i, e.k)
+	e.st.cancelled.exempt += by * e.j.exemptItemCount(e.i, e.k)
 }
 
-// lostByCancel returns how many items or shards of lostWork a person has cancelled individually, without the excused items.
+// lostByCancel returns how many items or shards of lostWork a person has cancelled individually, without the exempt items.
 func (j *Job) lostByCancel(stage int) int64 {
 	cancelled := j.Stages[stage].cancelled
 	if j.Span(stage) != nil && j.Batched(stage) {
-		return cancelled.items - cancelled.excused
+		return cancelled.items - cancelled.exempt
 	}
-	return cancelled.shards - cancelled.excused
+	return cancelled.shards - cancelled.exempt
 }
 
 // FailedOnlyByCancel reports whether the job has failures, and each of them is a shard that a person has cancelled.
@@ -349,7 +349,7 @@ func (j *Job) CancelledItems(stage, shard int) int64 {
 func (j *Job) BestOutcome(stage int) (most, needed int64) {
 	st := &j.Stages[stage]
 	lost, total := j.lostWork(stage)
-	excused := st.lostExcused
+	exempt := st.lostExempt
 	for k := range st.Len() {
 		if sh := st.At(k); !sh.State.Leased() || !sh.WasCancelled() {
 			continue
@@ -359,9 +359,9 @@ func (j *Job) BestOutcome(stage int) (most, needed int64) {
 			hit = j.CancelledItems(stage, k)
 		}
 		lost += hit
-		excused += min(hit, j.exemptItemCount(stage, k))
+		exempt += min(hit, j.exemptItemCount(stage, k))
 	}
-	return total - lost, j.Spec.Stages[stage].Success.Needed(total - excused)
+	return total - lost, j.Spec.Stages[stage].Success.Needed(total - exempt)
 }
 
 // storesCancels reports whether the job has something that needs task.CancellingTasks or task.CancelledFiles.

@@ -44,7 +44,7 @@ func (l *ledger) wantJobs(want string) {
 	}
 }
 
-func TestOldFinishedJobsGiveWayOrTheSubmitIsRefused(t *testing.T) {
+func TestOldFinishedJobsAreEvictedOrTheSubmitIsRefused(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, nodeAt("a", 1, Level), wideJob("j1"), wideJob("j2"), wideJob("j3"))
 	if p := l.bounded(testBound, wideJob("j4")).Err; p == nil || p.Code != "too_large" || !strings.Contains(p.Hint, "lanjobs cancel j1") {
@@ -64,7 +64,7 @@ func TestOldFinishedJobsGiveWayOrTheSubmitIsRefused(t *testing.T) {
 	l.wantJobs("j1 j2 j4")
 }
 
-func TestOnlyNeededJobsGiveWay(t *testing.T) {
+func TestNoMoreJobsAreEvictedThanNeeded(t *testing.T) {
 	for _, c := range []struct {
 		level, shards int
 		deleted       string
@@ -87,7 +87,7 @@ func TestOnlyNeededJobsGiveWay(t *testing.T) {
 	}
 }
 
-func TestJobsThatShareAListGiveWayTogether(t *testing.T) {
+func TestJobsThatShareASpecAreEvictedTogether(t *testing.T) {
 	l, first, second := newLedger(t), submit("j2", batchStage(70_000, 5000)), submit("j3", stage("main", 1))
 	second.Spec, second.Digest = first.Spec, first.Digest
 	l.ok(0, newest("a"), submit("j1", stage("main", 15_000)), first, second)
@@ -96,7 +96,7 @@ func TestJobsThatShareAListGiveWayTogether(t *testing.T) {
 	l.wantJobs("j1 j4")
 }
 
-func TestUnfetchedResultsNeverGiveWay(t *testing.T) {
+func TestUnfetchedResultsAreNeverEvicted(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, nodeAt("a", 1, Level), wideJob("j1", func(st *task.StageSpec) { st.Results = []string{"*"} }), wideJob("j2"), wideJob("j3"))
 	l.leave(0, 0, file("a", "1"))

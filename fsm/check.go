@@ -314,7 +314,7 @@ func (c *checker) index() error {
 			same("shard counts of job "+string(j.ID), st.Counts, other.Counts)
 			same("delayed retries of job "+string(j.ID), st.Waits, other.Waits)
 			same("lost items of job "+string(j.ID), st.lostItems, other.lostItems)
-			same("excused items of job "+string(j.ID), st.lostExcused, other.lostExcused)
+			same("exempt items of job "+string(j.ID), st.lostExempt, other.lostExempt)
 			same("cancelled work of job "+string(j.ID), st.cancelled, other.cancelled)
 			same("restarted shards of job "+string(j.ID), st.restarts, other.restarts)
 			same("results of job "+string(j.ID), st.results.equal(&other.results), true)

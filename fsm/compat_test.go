@@ -188,7 +188,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.backlogs()
 	later.cancelledBy()
 	later.droppedMessages()
-	later.excuses()
+	later.exemptions()
 	later.wholeCheckpoints()
 	later.absoluteLinks()
 	later.earlierCheckpoints()

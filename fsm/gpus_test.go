@@ -101,7 +101,7 @@ func (m *cardModel) book(r task.Resources, indexes []int) (map[task.GPU]*big.Rat
 }
 
 // The grants come from leaders that know nothing, and the machine comes back with other GPUs while its tasks run on.
-func TestNoCardIsBookedBeyondItsSize(t *testing.T) {
+func TestNoGPUIsReservedBeyondItsSize(t *testing.T) {
 	tier.Slow(t)
 	asks := []task.Resources{{}, {MilliGPU: 250}, {MilliGPU: 334}, {MilliGPU: 1000}, {MilliGPU: 2000}, {GPUMemoryMB: 4 << 10}, {GPUMemoryMB: 2<<10 + 1}}
 	swapped := []task.GPU{card(1, 6), card(0, 12)}
@@ -169,7 +169,7 @@ func TestNoCardIsBookedBeyondItsSize(t *testing.T) {
 	}
 }
 
-func TestThirdsOfACardFitExactly(t *testing.T) {
+func TestThirdsOfAGPUFitExactly(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, withCards("a", 1, card(0, 12)), submit("thirds", asking(task.Resources{GPUMemoryMB: 4 << 10}, 4)), submit("crumb", asking(task.Resources{GPUMemoryMB: 1}, 1)))
 	if thirds, crumbs := l.onCards("thirds", []int{0}, 0, 1, 2, 3), l.onCards("crumb", []int{0}, 0); thirds != 3 || crumbs != 0 {
@@ -177,7 +177,7 @@ func TestThirdsOfACardFitExactly(t *testing.T) {
 	}
 }
 
-func TestCardsNeedTheirLevel(t *testing.T) {
+func TestGPUsNeedTheirLevel(t *testing.T) {
 	for name, c := range map[string]Command{"cards": withCards("a", 2, card(0, 8)), "a limit per machine": &SetQueue{Name: "q", PerMachine: new(1)}} {
 		l, old := newLedger(t), node("old", 1)
 		old.Info.Level = 4
@@ -191,7 +191,7 @@ func TestCardsNeedTheirLevel(t *testing.T) {
 	}
 }
 
-func TestCardsThatCannotBeToldApartAreRefused(t *testing.T) {
+func TestIndistinguishableGPUsAreRefused(t *testing.T) {
 	twin, amd := card(0, 8), card(1, 8)
 	twin.Index, amd.Vendor = 1, task.GPUAMD
 	for _, cards := range [][]task.GPU{{card(0, 8), twin}, {card(0, 8), amd}, {{}}, {card(0, -1)}} {
@@ -201,7 +201,7 @@ func TestCardsThatCannotBeToldApartAreRefused(t *testing.T) {
 	}
 }
 
-func TestLabelsOfCardsLeaveThoseOfPeopleAlone(t *testing.T) {
+func TestAutomaticGPULabelsDoNotOverrideManualOnes(t *testing.T) {
 	l := newLedger(t)
 	expect := func(id task.NodeID, want string) {
 		t.Helper()
@@ -225,7 +225,7 @@ func TestLabelsOfCardsLeaveThoseOfPeopleAlone(t *testing.T) {
 	expect("new", "[{gpu true} {gpu.vendor nvidia}]")
 }
 
-func TestBroadcastGoesOnlyToMachinesWithASuitableCard(t *testing.T) {
+func TestBroadcastGoesOnlyToMachinesWithASuitableGPU(t *testing.T) {
 	l, st := newLedger(t), asking(task.Resources{GPUMemoryMB: 10 << 10}, 0)
 	st.Broadcast = true
 	l.ok(0, withCards("a", 1, card(0, 12)), withCards("small", 1, card(0, 8)), withCards("none", 1), submit("j", st))

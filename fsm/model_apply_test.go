@@ -500,7 +500,7 @@ func (m *model) retry(c *RetryJob) bool {
 					m.forgetOwn(task.ShardRef{Job: id, Stage: i, Shard: k})
 				}
 			}
-			st.shards, st.items, st.pins, st.excuses = nil, nil, nil, nil
+			st.shards, st.items, st.pins, st.exemptions = nil, nil, nil, nil
 		}
 		for k, sh := range j.stages[i].shards {
 			waits := !sh.isDone() && some[i][k]

@@ -10,30 +10,30 @@ import (
 // This file holds the reference model of the backlogs of shard keys.
 
 type mBacklog struct {
-	job     task.JobID
-	lines   []string
-	former  []int // the numbers of the jobs that have lost them
-	excuses map[string]exemption
+	job        task.JobID
+	lines      []string
+	former     []int // the numbers of the jobs that have lost them
+	exemptions map[string]exemption
 }
 
-// lostExcused counts the excused shards that have ended without success.
-func (st *mStage) lostExcused() (n int) {
+// lostExempt counts the excused shards that have ended without success.
+func (st *mStage) lostExempt() (n int) {
 	for k, sh := range st.shards {
-		if st.excuses != nil && st.excuses[k] != notExempt && sh.isDone() && sh.state != "done" {
+		if st.exemptions != nil && st.exemptions[k] != notExempt && sh.isDone() && sh.state != "done" {
 			n++
 		}
 	}
 	return n
 }
 
-func (st *mStage) passedExcuse(shard int) exemption {
-	if st.excuses != nil && st.excuses[shard] == exemptDownstream {
+func (st *mStage) inheritedExemption(shard int) exemption {
+	if st.exemptions != nil && st.exemptions[shard] == exemptDownstream {
 		return exemptDownstream
 	}
 	return notExempt
 }
 
-// earnedExcuse returns the excuse that an ended job gives an open line of a stage.
+// earnedExcuse returns the exemption that an ended job gives an open line of a stage.
 func (m *model) earnedExcuse(id task.JobID, stage int, item string) exemption {
 	j := m.jobs[id]
 	st := &j.stages[stage]
@@ -130,13 +130,13 @@ func (m *model) settleBacklogs(id task.JobID) {
 			case b != nil:
 				b.lines = open
 			case len(open) > 0 && proof.job == id:
-				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open, excuses: map[string]exemption{}}
+				proof.backlogs[spec.Name] = &mBacklog{job: id, lines: open, exemptions: map[string]exemption{}}
 			default:
 				continue
 			}
-			excuses := proof.backlogs[spec.Name].excuses
+			exemptions := proof.backlogs[spec.Name].exemptions
 			for _, line := range open {
-				excuses[line] = max(excuses[line], m.earnedExcuse(id, later, line))
+				exemptions[line] = max(exemptions[line], m.earnedExcuse(id, later, line))
 			}
 		}
 	}

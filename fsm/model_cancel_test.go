@@ -82,10 +82,10 @@ func (j *mJob) keepsFilesOf(i int, sh *mShard) bool {
 	return isCancelled && !isKilled && len(j.spec.Stages[i].Results) > 0
 }
 
-// lostByCancel counts the shards that a person has cancelled, unless their item has an excuse.
+// lostByCancel counts the shards that a person has cancelled, unless their item has an exemption.
 func (st *mStage) lostByCancel() (n int) {
 	for k, sh := range st.shards {
-		isExcused := k < len(st.excuses) && st.excuses[k] != notExempt
+		isExcused := k < len(st.exemptions) && st.exemptions[k] != notExempt
 		if sh.state == "dead" && sh.cancel != nil && !isExcused {
 			n++
 		}

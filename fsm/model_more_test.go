@@ -58,7 +58,7 @@ func (j *mJob) failFast(i int) {
 	st, success := &j.stages[i], j.spec.Stages[i].Success
 	lost := st.count(func(sh *mShard) bool { return sh.state == "dead" || sh.state == "cancelled" })
 	lost -= st.lostByCancel()
-	if c, _ := j.class(i); c == "open" && success.FailFast && !j.stops(i) && !st.stopping && int64(len(st.shards)-lost) < success.Needed(int64(len(st.shards)-st.lostExcused())) {
+	if c, _ := j.class(i); c == "open" && success.FailFast && !j.stops(i) && !st.stopping && int64(len(st.shards)-lost) < success.Needed(int64(len(st.shards)-st.lostExempt())) {
 		st.stopping = true
 		for _, sh := range st.shards {
 			if sh.state == "pending" {
@@ -132,7 +132,7 @@ func (m *model) lines(id task.JobID, spec *task.StageSpec) (out []string, none s
 	name, output, _ := strings.Cut(spec.ShardsFrom, ".")
 	good, found := false, false
 	st := &j.stages[j.spec.Stage(spec.Name)]
-	st.excuses = nil
+	st.exemptions = nil
 	for k, sh := range j.stages[j.spec.Stage(name)].shards {
 		if sh.state != "done" {
 			continue
@@ -143,7 +143,7 @@ func (m *model) lines(id task.JobID, spec *task.StageSpec) (out []string, none s
 				taken[key] = true
 				for _, line := range m.takeBacklog(id, key, spec.Name) {
 					out = append(out, line)
-					st.excuses = append(st.excuses, m.keys[key].backlogs[spec.Name].excuses[line])
+					st.exemptions = append(st.exemptions, m.keys[key].backlogs[spec.Name].exemptions[line])
 				}
 			}
 			continue
@@ -153,7 +153,7 @@ func (m *model) lines(id task.JobID, spec *task.StageSpec) (out []string, none s
 		found = found || has
 		for _, line := range linesIn(v) {
 			out = append(out, line)
-			st.excuses = append(st.excuses, j.stages[j.spec.Stage(name)].passedExcuse(k))
+			st.exemptions = append(st.exemptions, j.stages[j.spec.Stage(name)].inheritedExemption(k))
 		}
 	}
 	if good && !found {

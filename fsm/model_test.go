@@ -101,16 +101,16 @@ type mValue struct {
 }
 
 type mStage struct {
-	shards    []*mShard
-	cancelled bool // true if the stage was cancelled before it ended
-	opened    bool
-	none      string // the stage's result, "good" or "bad", if it started without shards
-	stopping  bool
-	away      int // number of shards left out because their machines were offline
-	items     []string
-	excuses   []exemption // one for each item
-	pins      []task.NodeID
-	shares    map[task.NodeID]Share
+	shards     []*mShard
+	cancelled  bool // true if the stage was cancelled before it ended
+	opened     bool
+	none       string // the stage's result, "good" or "bad", if it started without shards
+	stopping   bool
+	away       int // number of shards left out because their machines were offline
+	items      []string
+	exemptions []exemption // one for each item
+	pins       []task.NodeID
+	shares     map[task.NodeID]Share
 }
 
 type mShard struct {
@@ -184,7 +184,7 @@ func (j *mJob) class(i int) (class string, broken bool) {
 	if len(st.shards) > 0 && st.count((*mShard).isDone) == len(st.shards) {
 		good := st.count(func(sh *mShard) bool { return sh.state == "done" })
 		cancelled := st.cancelled && st.count(func(sh *mShard) bool { return sh.state == "cancelled" }) > 0
-		if !cancelled && int64(good) >= spec.Success.Needed(int64(len(st.shards)-st.away-st.lostExcused())) {
+		if !cancelled && int64(good) >= spec.Success.Needed(int64(len(st.shards)-st.away-st.lostExempt())) {
 			return "good", false
 		}
 		return "bad", true

@@ -236,7 +236,7 @@ func TestLossOfPowerCountsForTheShardButNotForTheNode(t *testing.T) {
 	}
 }
 
-func TestWaitOfAnUnstableNodeGrowsAndIsForgotten(t *testing.T) {
+func TestCrashBackoffGrowsAndResets(t *testing.T) {
 	l := withNewestNode(t)
 	wait := func() task.Millis {
 		l.ok(0, &SetNode{Node: "a", Action: NodeClear})

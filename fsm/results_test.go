@@ -160,7 +160,7 @@ func TestFilesOfAFailedTaskAreNoResults(t *testing.T) {
 	}
 }
 
-func TestNewFactsAboutFilesNeedTheirLevel(t *testing.T) {
+func TestFileFactsNeedTheirLevel(t *testing.T) {
 	for name, change := range map[string]func(*PutResults){
 		"plain":    nil,
 		"date":     func(c *PutResults) { c.Files[0].Modified = 1 },
@@ -291,7 +291,7 @@ func (l *ledger) uses(f task.File, want FileUse) {
 	}
 }
 
-func TestDeliveredResultIsSpareUnlessSomethingElseNeedsIt(t *testing.T) {
+func TestDeliveredResultIsEvictableUnlessSomethingElseNeedsIt(t *testing.T) {
 	l, piece, out, twin := filmJob(t), file("a", "1"), file("out", "3"), file("twin", "3")
 	l.leave(0, 0, piece)
 	l.leave(0, 1, file("b", "2"))
@@ -433,7 +433,7 @@ func TestAnOlderMemberPreventsPreviousResults(t *testing.T) {
 	}
 }
 
-func TestPreviousResultsAreSpareFiles(t *testing.T) {
+func TestPreviousResultFilesAreEvictable(t *testing.T) {
 	l, sum := finishedPages(t, Level), file("b", "2").Sum
 	wantUse := func(when string, want FileUse) {
 		t.Helper()

@@ -21,7 +21,7 @@ func (l *ledger) ended(name string, n int) {
 	l.s.ApplyEntry(l.s.Index+1, b)
 }
 
-func TestTheNameWithTheMostFinishedJobsGivesWay(t *testing.T) {
+func TestNameWithTheMostFinishedJobsIsEvictedFirst(t *testing.T) {
 	tier.Slow(t)
 	for _, c := range []struct {
 		name            string

@@ -246,13 +246,13 @@ func numberParts(parts []listPart) {
 // reorderItems permutes the items of a stage without batches so that shard k has Items[k], and records their original list positions in Places.
 func (st *Stage) reorderItems(parts []listPart) {
 	list := st.Items
-	excuses := slices.Clone(st.Excuses)
+	exemptions := slices.Clone(st.Exemptions)
 	st.Items, st.Places = make([]string, len(parts)), make([]int32, len(parts))
 	for place, part := range parts {
 		st.Items[part.number] = list[place]
 		st.Places[part.number] = int32(place)
-		if excuses != nil {
-			st.Excuses[part.number] = excuses[place]
+		if exemptions != nil {
+			st.Exemptions[part.number] = exemptions[place]
 		}
 	}
 	if slices.IsSorted(st.Places) {

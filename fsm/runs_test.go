@@ -294,7 +294,7 @@ func TestFollowerWithoutRoomIsSkippedWithAReason(t *testing.T) {
 	}
 }
 
-func TestACircleIsRefusedAndNamed(t *testing.T) {
+func TestFollowerCycleIsRefusedAndNamed(t *testing.T) {
 	l := withFollower(t, task.OverlapAllow)
 	l.ok(0, after("mail", "report", task.OverlapAllow), scheduled("import", task.OverlapSkip, stage("main", 1)))
 	l.refused("invalid", after("self", "self", task.OverlapAllow), after("import", "mail", task.OverlapAllow), after("report", "mail", task.OverlapAllow))
@@ -560,7 +560,7 @@ func (r awayRun) wantMachines(stage int, want string) {
 	}
 }
 
-func TestDroppedMachineSitsOutWhatNeedsTheStage(t *testing.T) {
+func TestDroppedMachineIsExcludedFromDependentStages(t *testing.T) {
 	r := newAwayRun(t, Level, broadcastStage("save"), broadcastStage("prune", "save"), stage("verify", 1, "prune"), broadcastStage("clear", "verify"))
 	r.dropAbsent()
 	r.wantMachines(1, "[a b]")

@@ -206,11 +206,11 @@ type backlog struct {
 	// The former owners, from which a later job has taken the lines, have a Job.Seq in the half-open range [FormerStart, FormerEnd).
 	FormerStart, FormerEnd int
 
-	Excuses []exemption `wire:"later"` // one for each line; level 12
+	Exemptions []exemption `wire:"later"` // one for each line; level 12
 }
 
 func (b backlog) weight() int64 {
-	return int64(len(b.Stage)+len(b.Job)+len(b.Lines)+len(b.Excuses)) + 4*itemSize
+	return int64(len(b.Stage)+len(b.Job)+len(b.Lines)+len(b.Exemptions)) + 4*itemSize
 }
 
 // backlogs holds the backlogs of one key. It is never changed, because snapshots share it.
@@ -252,7 +252,7 @@ func (ks *Keys) level() (level int) {
 		if record.Backlogs != nil {
 			level = keepingBacklogs.Level
 		}
-		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Excuses) > 0 }) {
+		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Exemptions) > 0 }) {
 			return exemptingItems.Level
 		}
 	}
@@ -277,7 +277,7 @@ func (e stageEdit) takeBacklog(key string, list *exemptionList, finder *exemptio
 		list.add(exemptions[item], item)
 	}
 	if finder != nil { // a backlog of level 11 is about to forget the job that may have tolerated its lines
-		b.Excuses = task.Map(items, func(item string) exemption { return exemptions[item] })
+		b.Exemptions = task.Map(items, func(item string) exemption { return exemptions[item] })
 	}
 	if holder != nil && b.Job != e.j.ID {
 		b.addFormerOwner(holder.Seq)
@@ -368,7 +368,7 @@ func (e jobEdit) updateBacklog(key string, later int, lines []string, finder *ex
 	keys, stage := &e.s.Keys, e.j.Spec.Stages[later].Name
 	b, exists := keys.backlog(key, stage, e.s.Uptime)
 	b.Stage = stage
-	b.Excuses = finder.afterJob(e.j.ID, key, b, lines)
+	b.Exemptions = finder.afterJob(e.j.ID, key, b, lines)
 	b.Lines = strings.Clone(strings.Join(lines, "\n")) // one line alone would keep the whole output in memory
 	if exists {
 		keys.setBacklog(key, b)
@@ -484,7 +484,7 @@ func (l *exemptionList) storedExemptions() []exemption {
 
 // exemptionsOfShard returns the exemption of each of a shard's items, or nil if its stage has none.
 func (j *Job) exemptionsOfShard(stage, shard int) []exemption {
-	all := j.Stages[stage].Excuses
+	all := j.Stages[stage].Exemptions
 	if len(all) == 0 {
 		return nil
 	}
@@ -543,8 +543,8 @@ func (f *exemptionFinder) ofBacklog(key string, b backlog) map[string]exemption 
 	exemptions := map[string]exemption{}
 	first := f.s.Keys.find(key, f.s.Uptime)
 	for i, item := range splitItems(b.Lines) {
-		if i < len(b.Excuses) {
-			exemptions[item] = b.Excuses[i]
+		if i < len(b.Exemptions) {
+			exemptions[item] = b.Exemptions[i]
 		} else {
 			exemptions[item] = max(f.byItem(first, b.Stage)[item], f.byItem(b.Job, b.Stage)[item])
 		}
@@ -615,5 +615,5 @@ func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 
 // storesExemptions reports whether the job has something that needs exemptingItems.
 func (j *Job) storesExemptions() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Excuses) > 0 })
+	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Exemptions) > 0 })
 }

@@ -339,7 +339,7 @@ func TestAToleratedItemCountsOnlyIfItSucceeds(t *testing.T) {
 	}
 }
 
-func TestAnExcuseOutlivesItsJobAndACancelledOne(t *testing.T) {
+func TestExemptionOutlivesItsJobAndACancelledOne(t *testing.T) {
 	in := newInbox(t, Level, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.submit("j2", "x")
@@ -352,7 +352,7 @@ func TestAnExcuseOutlivesItsJobAndACancelledOne(t *testing.T) {
 	in.runJob("j3", "x", "x2", task.JobPartial, "x2")
 }
 
-func TestANewListThatNamesAToleratedItemGivesItNoExcuse(t *testing.T) {
+func TestToleratedItemInANewListIsNotExempt(t *testing.T) {
 	in := newInbox(t, Level, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.submit("j2", "x z")
@@ -362,7 +362,7 @@ func TestANewListThatNamesAToleratedItemGivesItNoExcuse(t *testing.T) {
 	in.runJob("j4", "z", "x2", task.JobFailed, "x2")
 }
 
-func TestAnExcuseReachesTheThirdStage(t *testing.T) {
+func TestExemptionReachesTheThirdStage(t *testing.T) {
 	for key, want := range map[string]string{"": "x2 x2+", "send-${LANJOBS_ITEM}": "x2+"} {
 		send := sendStage()
 		send.ShardKey = key
@@ -381,7 +381,7 @@ func TestAThirdStageThatHasToleratedNothingStillCounts(t *testing.T) {
 	in.runJob("j4", "x", "x2 x2+", task.JobFailed, "x2+")
 }
 
-func TestAnExcuseStaysWithItsItemInABatch(t *testing.T) {
+func TestExemptionStaysWithItsItemInABatch(t *testing.T) {
 	in := newInbox(t, Level, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.later[0].Size = 3
@@ -398,7 +398,7 @@ func (c *Next) of(job task.JobID) *Next {
 	return c
 }
 
-func TestAnExcuseStaysWithItsItemWhenARetryKeepsShards(t *testing.T) {
+func TestExemptionStaysWithItsItemWhenARetryKeepsShards(t *testing.T) {
 	in := newInbox(t, Level, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.submit("j2", "z x")
@@ -408,7 +408,7 @@ func TestAnExcuseStaysWithItsItemWhenARetryKeepsShards(t *testing.T) {
 	in.finishJob("j2", "z x2 z2", task.JobPartial, "x2")
 }
 
-func TestWhatAnEarlierLevelHasToleratedIsExcusedAfterTheUpgrade(t *testing.T) {
+func TestItemsToleratedAtAnEarlierLevelAreExemptAfterTheUpgrade(t *testing.T) {
 	in := newInbox(t, exemptingItems.Level-1, tolerant(sendStage()))
 	in.runJob("j1", "x y", "x y x1 x2 y1 y2", task.JobPartial, "x2")
 	in.runJob("j2", "x z u", "z u x2 z1 z2 u1 u2", task.JobFailed, "x2", "z1", "u1")
@@ -423,8 +423,8 @@ func TestWhatAnEarlierLevelHasToleratedIsExcusedAfterTheUpgrade(t *testing.T) {
 	in.runJob("j6", "z", "z1", task.JobFailed, "z1")
 }
 
-// excuses adds a job in which a line fails again that an earlier job has tolerated.
-func (w laterWork) excuses() {
+// exemptions adds a job in which a line fails again that an earlier job has tolerated.
+func (w laterWork) exemptions() {
 	find, send := stage("find", 1), sendStage()
 	find.ShardKey = "links"
 	send.Retry.Attempts = 1

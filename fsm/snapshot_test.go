@@ -28,7 +28,7 @@ var notStored = map[string]string{
 	"Spec.Spec": "decoded from Spec.JSON", "Spec.needs": "derived from the spec", "Spec.orders": "derived from the spec",
 	"Spec.speedKeys": "derived from the spec", "Stage.sizes": "derived from the spec and from earlier stages",
 	"Stage.results": "an index", "Stage.lostItems": "counted from the shards", "Stage.restarts": "counted from the shards", "Job.kvWeight": "a sum",
-	"Stage.lostExcused": "counted from the shards", "Jobs.slotless": "an index", "Jobs.execs": "an index", "Schedules.stopped": "only used while an entry is applied",
+	"Stage.lostExempt": "counted from the shards", "Jobs.slotless": "an index", "Jobs.execs": "an index", "Schedules.stopped": "only used while an entry is applied",
 	"Spec.newestFeature": "derived from the spec", "Spec.users": "a count",
 	"Queue.Active": "counted from the leases", "Job.person": "derived from By", "Queue.jobs": "rebuilt from the jobs", "Queue.users": "a count",
 	"Schedules.runs": "rebuilt from the jobs", "Schedules.retries": "rebuilt from the jobs", "Schedules.ended": "only used while a command is applied", "Schedules.changes": "only compared within one process",

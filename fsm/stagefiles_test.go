@@ -108,7 +108,7 @@ func TestTwoMadeFilesConflictEvenIfOneHasTheOldContent(t *testing.T) {
 	l.refused("conflict", results(0, 1, l.one("j1", 0, 1), true, file("out/a", "1")))
 }
 
-func TestTheOldResultOfAFailedShardStaysBack(t *testing.T) {
+func TestStaleResultOfAFailedShardIsWithheld(t *testing.T) {
 	sent := withResults(stage("main", 2))
 	sent.Files = []task.File{weights, oldA, oldB}
 	l := jobOf(t, sent)
@@ -124,7 +124,7 @@ func TestTheOldResultOfAFailedShardStaysBack(t *testing.T) {
 	l.offers(0, "model=9 out/a=1 out/b=2")
 }
 
-func TestARetryTakesUntouchedInputsBack(t *testing.T) {
+func TestRetryRemovesUntouchedInputsFromResults(t *testing.T) {
 	l := jobOf(t, withResults(stage("main", 2)))
 	l.pass(0, 0, []task.File{weights, file("b", "0")})
 	l.ok(0, exit("j1", 0, 1, l.one("j1", 0, 1), 1))

@@ -95,7 +95,7 @@ func TestStagesOpenInOrderAndTheJobEnds(t *testing.T) {
 	}
 }
 
-func TestTokensGrowAndStaleOnesChangeNothing(t *testing.T) {
+func TestFencesGrowAndStaleFenceChangesNothing(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, node("a", 1), submit("j1", stage("main", 1)))
 	old := l.ok(1, grant("j1", 0, 0))[0].Fences[0]

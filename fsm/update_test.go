@@ -269,7 +269,7 @@ func (j *mJob) judgedAgain(c *RetryJob, spec *task.Spec) (resumed map[int][]int,
 		if class != "bad" || wasCancelled || len(st.shards) == 0 {
 			return nil, true
 		}
-		after := mStage{excuses: st.excuses}
+		after := mStage{exemptions: st.exemptions}
 		var shards []int
 		for k, sh := range st.shards {
 			if success.FailFast && sh.state == "cancelled" && sh.fails == 0 {
@@ -282,7 +282,7 @@ func (j *mJob) judgedAgain(c *RetryJob, spec *task.Spec) (resumed map[int][]int,
 		if len(shards) == 0 {
 			shards = []int{noShard}
 		}
-		return map[int][]int{i: shards}, int64(best) >= success.Needed(int64(len(st.shards)-after.lostExcused()))
+		return map[int][]int{i: shards}, int64(best) >= success.Needed(int64(len(st.shards)-after.lostExempt()))
 	}
 	return nil, false
 }

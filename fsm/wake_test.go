@@ -71,7 +71,7 @@ func TestFailureJustAfterAWakingUsesNoAttempt(t *testing.T) {
 	}
 }
 
-func TestTriesEndWithAWakingAndPermissionWithARestart(t *testing.T) {
+func TestWakingResetsTriesAndRestartResetsPermission(t *testing.T) {
 	l, try := newLedger(t), &WakeNode{Node: "a"}
 	asleep := &SetOnline{Node: "a", Reason: task.ReasonAsleep}
 	l.ok(0, nodeAt("a", 1, Level), &ReportWake{Node: "a", Incarnation: 1, Report: wakes})

@@ -46,7 +46,7 @@ func TestJobsOfAllQueuesComeByPriorityThenAge(t *testing.T) {
 	}
 }
 
-func TestAgendaDropsObsoleteTimers(t *testing.T) {
+func TestTimersDropObsoleteEntries(t *testing.T) {
 	var a Timers
 	for i := range 3000 {
 		a.Add(Entry{At: int64(3000 - i), Place: i})
