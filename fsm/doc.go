@@ -4,25 +4,98 @@
 // random numbers, goroutines or map order. Each log entry carries the time since the previous one, and State.Clock is the sum of those times.
 // The leader makes all choices, such as job ids and placement. This package validates them, and refuses commands that have become outdated.
 //
-// # Where things are
+// # Where to start
 //
-//	state.go                  State and Apply
-//	level.go                  which version can apply an entry or read a snapshot
-//	entry.go                  log entries, and the list of all commands
-//	jobs, nodes, leases, …    one file for each noun: its type, its queries, and the commands about it
-//	edit.go                   jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update what depends on it
-//	stages.go, attempts.go    how stages open and end, and what follows the end of an attempt
-//	cleanup.go, retry.go      what a cancel spares, and what a retry repeats
-//	retryplan.go, update.go   what a retry is going to do, and which updates it accepts
-//	previous.go               the results from before a retry, which stay while there is room
-//	longerlimits.go           the time limits of attempts that run during an update
-//	atleast.go                how a stage is judged again by a lower success.at_least
-//	retrykeep.go, kept.go     which finished shards a retry keeps, and how they find their items in a new list
-//	keys.go, backlog.go       which shards are skipped, and what later stages have still to do for them
-//	bound.go, remove.go       the size of the ledger, and jobs that go before their time
-//	snapshot.go, check.go     encoding of the whole state, and its consistency checks
-//	cow/                      an array in copy-on-write pages, so that snapshots do not block Apply
-//	ready/                    the sets of shards and jobs that may be granted next
+// A job has stages, and a stage has shards, which the manual calls tasks. An attempt is one run of a shard, under a lease. Each lease has a
+// fence: a fencing token that is higher than all earlier ones. A command is a struct with a method apply, in the file of its subject.
+//
+//   - A log entry is applied by State.ApplyEntry in state.go.
+//   - A shard gets its lease from Grant in leases.go. Which job starts first is decided outside, by package node/leader/plan.
+//   - A stale result, from an attempt whose lease has ended, is refused by Report.accept in attempts.go. The other writes of such an attempt,
+//     such as checkpoints, outputs and result files, are refused by State.editWithFence in leases.go.
+//   - Whether a failed attempt runs again by itself is decided by shardEdit.fail in attempts.go.
+//   - A user's retry chooses its tasks in RetryJob.selectShards in retry.go. RetryJob.planExtents adds the stages that must follow them.
+//
+// # Files
+//
+// The state machine:
+//
+//	state.go          State, and Apply, which runs the commands of a log entry
+//	entry.go          the encoding of log entries, and the table of all commands
+//	events.go         the audit events that an entry produces
+//	level.go          feature levels: which version can apply an entry or read a snapshot
+//	snapshot.go       the encoding of the whole state
+//	check.go          the consistency checks of the state
+//	limits.go         hard limits on input, and the memory estimates of records
+//	capacity.go       the size limit of the ledger, and the eviction of finished jobs
+//	reasons.go        the fixed sentences that Apply stores
+//	slices.go         copy-on-write helpers for slices
+//	cow/              an array in copy-on-write pages, so that snapshots do not block Apply
+//	ready/            the sets of shards and jobs that may be granted next, and timers
+//
+// Jobs, their stages and their shards:
+//
+//	spec.go           validating and interning job specs, and large specs that arrive in parts
+//	submit.go         creating a job; duplicate submits and idempotency keys
+//	jobs.go           the table of all jobs
+//	jobindex.go       the ready jobs of each queue, by priority and age
+//	job.go            the record of a job
+//	stage.go          how a stage waits, opens and ends
+//	shard.go          the record of a shard
+//	edit.go           jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update the indexes
+//	cleanup.go        when cleanup stages open, and what a cancel or a retry does to them
+//	batches.go        shards with several items, and the bisection of a failed batch
+//	ranges.go         splitting the range of a running shard (work stealing)
+//	itemsizes.go      how large each shard is, for ordering and estimates
+//	shardkeys.go      skipping work that an earlier job has done; backlogs and exemptions
+//	execs.go          jobs that run one command beside a running task
+//	callers.go        jobs that are tied to the process that has submitted them
+//	retention.go      deleting finished jobs, and finding the files and logs that they leave
+//
+// Running a shard:
+//
+//	queues.go         queues and their concurrency limits
+//	leases.go         granting, renewing and expiring leases; the fence check for writes
+//	attempts.go       reports, and what follows the end of an attempt: success, failure or an automatic retry
+//	gpus.go           the GPU reservations of leases, and GPU labels
+//	setups.go         on which machines the setup script of a stage works
+//	checkpoints.go    the saved state from which a later attempt resumes
+//	speeds.go         measured speeds, and the resource usage of a stage on each machine
+//	warnings.go       events that may have spoiled a job's work without making it fail
+//
+// What tasks produce:
+//
+//	outputs.go        the named outputs of shards, and the key-value store of a job
+//	results.go        result files, their index and delivery, and the results from before a retry
+//	stagefiles.go     files that pass from stage to stage, and inputs that a task has left untouched
+//	junit.go          test reports (JUnit files)
+//	filerefs.go       which stored files the ledger refers to, for garbage collection
+//
+// What users do to a job:
+//
+//	cancel.go         cancelling a job or single shards, and keeping their files
+//	retry.go          which shards a retry runs again, and how it takes turns with the runs of a schedule
+//	retry_keep.go     which finished shards a retry keeps, and how they find their items in a new list
+//	update.go         which changes of its spec a job accepts in a retry
+//	jobactions.go     SetJob and ExpireJob, and the deduplication of users' requests
+//
+// Schedules:
+//
+//	schedules.go      creating, changing, pausing and removing schedules
+//	runs.go           starting, queueing and skipping runs; followers; broadcasts without absent machines
+//	launchers.go      scheduled runs that submit child jobs
+//	wallclock.go      protecting schedules from a wall clock that jumps
+//
+// The cluster and its machines:
+//
+//	cluster.go        identity, keys, the leader, and the counter that issues fences
+//	credentials.go    join and login tokens, and the admission of machines and clients
+//	nodes.go          members: registration, labels, draining, votes and crash backoff
+//	yield.go          machines that give way to their owner, and frozen tasks
+//	wake.go           waking sleeping machines
+//	upgrade.go        rolling upgrades
+//	alerts.go         alerts, channels, silences and rule settings
+//	notifications.go  the outbox of messages to channels
 //
 // # Rules
 //
@@ -51,7 +124,7 @@
 //	an entry is damaged                    Apply returns an error and changes nothing; the caller must stop applying
 //	an entry is from a later version       the same, with ErrUnknownCommand: skipping it would make this member differ from the others
 //	a snapshot is damaged                  Decode returns an error and no state
-//	a log asks for too much memory         the command is refused, see bound.go and limits.go
+//	a log asks for too much memory         the command is refused, see capacity.go and limits.go
 //
 // # Versions
 //
