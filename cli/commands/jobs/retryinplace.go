@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -69,12 +70,13 @@ func (u *update) withoutOwnResults(ctx context.Context, names []string) []string
 // keepStoredFiles gives the update the files of the stored job, if only the job's own results differ from those, and only time limits or
 // success.at_least change. The ledger would take the results for a correction. It would then give running tasks no more time, and refuse
 // the lower success.at_least.
-func (u *update) keepStoredFiles(ctx context.Context) {
+func (u *update) keepStoredFiles(ctx context.Context, body apitype.RetryBody) {
 	if !u.sendsFiles() || !u.job.HasResults || u.call.Flags.Bool("all") {
 		return
 	}
 	keys := jobfile.LimitKeys
-	if u.old.ChangesAtLeast(u.spec) {
+	changesAtLeast := u.old.ChangesAtLeast(u.spec)
+	if changesAtLeast {
 		keys = []string{"success"}
 	} else if u.job.Shards.Active() == 0 {
 		return
@@ -83,6 +85,21 @@ func (u *update) keepStoredFiles(ctx context.Context) {
 	if !hasSameStages || len(u.differingFiles(ctx)) == 0 || u.changesBesides(ctx, keys...) != "" {
 		return
 	}
-	u.spec = u.old.WithLimitsOf(u.spec)
-	u.keepsRest = true
+	stored := u.old.WithLimitsOf(u.spec)
+	if changesAtLeast || u.givesMoreTime(ctx, stored, body) { // otherwise the ledger may refuse the stored job, as an update without effect
+		u.spec = stored
+		u.keepsRest = true
+	}
+}
+
+// givesMoreTime reports whether a retry with a spec would lengthen a time limit of a running task. Only the ledger knows that: after an
+// earlier update, a task may have a shorter limit than its job.
+func (u *update) givesMoreTime(ctx context.Context, spec *task.Spec, body apitype.RetryBody) bool {
+	data, err := json.Marshal(spec)
+	if err != nil {
+		return false
+	}
+	body.Spec = data
+	preview, err := previewRetry(ctx, u.call, u.job, body)
+	return err == nil && preview.Lengthened > 0
 }

@@ -83,8 +83,8 @@ run: |
   if [ "$LANJOBS_ITEM" = b.txt ]; then echo hangs; exec sleep 3600; fi
 `
 
-func TestProcResultsInPlaceAreNoEdits(t *testing.T) {
-	t.Parallel()
+// startInPlace submits inPlaceJob, and waits until a.txt can be fetched and the task of b.txt hangs.
+func startInPlace(t *testing.T) *retryFolder {
 	f := newRetryFolder(t)
 	f.write("a.txt", "a\n")
 	f.write("b.txt", "b\n")
@@ -94,6 +94,28 @@ func TestProcResultsInPlaceAreNoEdits(t *testing.T) {
 		printed, _, _ := f.CLI(f.node, "", "logs", "mark/main/1")
 		return f.Job(f.node, "mark").Shards.Succeeded == 1 && strings.Contains(printed, "hangs")
 	})
+	return f
+}
+
+func TestProcUnchangedUpdateInPlaceIsAccepted(t *testing.T) {
+	t.Parallel()
+	f := startInPlace(t)
+	f.wantCommand("get mark --force", exit.Done)
+	f.wantCommand("retry mark --update", exit.Done)
+}
+
+func TestProcRepeatedUpdateInPlaceGivesMoreTime(t *testing.T) {
+	t.Parallel()
+	f := startInPlace(t)
+	f.write("job.yaml", strings.Replace(inPlaceJob, "1h", "2h", 1)+"  echo corrected\n")
+	f.wantCommand("retry mark --update", exit.Done, "the old time limit stays")
+	f.wantCommand("get mark --force", exit.Done)
+	f.wantCommand("retry mark/main/1 --dead --update", exit.Done, "gets a timeout of 2h")
+}
+
+func TestProcResultsInPlaceAreNoEdits(t *testing.T) {
+	t.Parallel()
+	f := startInPlace(t)
 	f.wantCommand("get mark --force", exit.Done)
 	f.wantFile("a.txt", "a\nmark\n")
 
