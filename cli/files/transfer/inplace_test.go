@@ -140,3 +140,19 @@ func TestResultOfALaterJobWithTheSameWorkGetsASecondPass(t *testing.T) {
 		}
 	}
 }
+
+// The user has edited the photo after the job j1 had read it, and the job j2 has marked that edit.
+func TestResultOfAnEarlierJobReplacesNoMarkedEdit(t *testing.T) {
+	w := newWaiting(t, false)
+	earlier := w.Results
+	earlier.Sources.submitted = time.Now().Add(-time.Hour)
+	w.put("photo", "edited")
+	w.Results = &Results{Call: w.call, Job: "j2", Into: w.into, Force: true, History: w.History, Sources: WatchSources(w.call, earlier.Sources.spec, w.into)}
+	if err := w.receive("photo", "edited and marked"); err != nil {
+		t.Fatal(err)
+	}
+	w.Results = earlier
+	if err := w.receive("photo", "marked"); err == nil || w.read("photo") != "edited and marked" {
+		t.Errorf("the photo is %q, and the error is %v; want the marked edit and an error", w.read("photo"), err)
+	}
+}
