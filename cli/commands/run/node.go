@@ -66,7 +66,7 @@ func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) e
 	defer unlock()
 	cfg := c.Host.Config()
 	cfg.DataDir, cfg.Embedded = dir, true
-	cfg.TasksEndWithNode = e.request.StartsOnce()
+	cfg.TasksEndWithNode = e.request.EndsWithCaller()
 	if errors.Is(local.CheckIdentity(cfg), legacy.ErrFolder) {
 		if err := c.Host.Nodes.SetAside(cfg); err != nil {
 			return err

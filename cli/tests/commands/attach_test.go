@@ -343,3 +343,25 @@ func TestStepWaitsForTheJobOfAKilledCommandInItsFolder(t *testing.T) {
 		})
 	}
 }
+
+func TestOnlyAStepThatStartsOnceAndHasNoKeyIsTiedToItsCommand(t *testing.T) {
+	for set, want := range map[string]bool{"name=step": true, "idempotency_key=k": false, "on_stop=rerun": false} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newAttachMachine(t)
+			b.api.view.Level = callers.Level
+			ownDir := b.w.Machine.DataDir() + "-run"
+			if err := errors.Join(os.MkdirAll(ownDir, 0o700), os.WriteFile(filepath.Join(ownDir, "callers.lock"), nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			var isTied bool
+			b.api.Reply(apitype.ListTiedJobs, func(*http.Request) (none apitype.List[apitype.TiedJob]) {
+				isTied = true
+				return none
+			})
+			code := b.run("run", "--attach", "--set", set, "--", "x")
+			if code != 0 || isTied != want {
+				t.Errorf("--set %s: got exit %d and tied: %t, want 0 and %t", set, code, isTied, want)
+			}
+		})
+	}
+}

@@ -58,5 +58,9 @@ func (r *Request) StartsOnce() bool {
 	return r.StandsIn() && !choosesOther
 }
 
+// EndsWithCaller reports whether the job must end if the command is killed. The next command finds a job with an idempotency key again, so
+// that job goes on.
+func (r *Request) EndsWithCaller() bool { return r.StartsOnce() && r.Set["idempotency_key"] == "" }
+
 // HasOneAttempt reports whether the output of the job can only be that of one run.
 func (r *Request) HasOneAttempt() bool { return r.StartsOnce() && !r.Sets("retry", "retry.attempts") }
