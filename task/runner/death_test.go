@@ -188,6 +188,18 @@ func (a *agent) soon() task.Deadlines {
 func first() *task.Assignment { return &task.Assignment{Job: "j000001", Attempt: 1, Fence: 1<<40 | 1} }
 
 // A task survives when its node is killed. The restarted node finds the same process and receives its exit.
+func TestTasksEndWithTheirNodeOnRequest(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	b := newTestRunner(t, func(c *Config) { c.TasksEndWithNode = true })
+	_, pid := b.startTarget(func(*task.StageSpec) {})
+	if err := b.r.Close(); err != nil {
+		t.Fatal(err)
+	}
+	defer b.open() // for the cleanup
+	b.until("the guard has stopped the task", func() bool { return stateOf(pid) == "" })
+}
+
 func TestTaskSurvivesAKilledNode(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "curl")

@@ -126,3 +126,13 @@ func TestWatchSparesAJobThatHasEndedBeforeItsCaller(t *testing.T) {
 		c.expectAfter(t, time.Minute)
 	})
 }
+
+func TestWatchCancelsOnlyTheOrphanAmongOtherJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t)
+		synctest.Wait()
+		c.jobs = []apitype.TiedJob{{ID: "alive", Caller: task.RequestID(c.prefix + "no offset")}} // in doubt, a caller lives
+		c.submit("orphan")
+		c.expectAfter(t, time.Minute, "orphan")
+	})
+}
