@@ -30,7 +30,7 @@ type Pace struct {
 }
 
 // Next is the command with which a task finishes the current item and takes another. It requires a valid lease, and is idempotent because
-// it names the position. See "each item counts once" in cli/tests/rules/LAWS.md.
+// it names the position. See "each item counts once" in docs/internals/laws.md.
 type Next struct {
 	Ref   task.ShardRef
 	Fence task.Fence

@@ -161,7 +161,7 @@ func (m *itemModel) step() {
 	}
 }
 
-// See "each item counts once" in cli/tests/rules/LAWS.md.
+// See "each item counts once" in docs/internals/laws.md.
 func TestEachItemCountsOnce(t *testing.T) {
 	tier.Slow(t)
 	for seed := range int64(150) {

@@ -117,7 +117,7 @@ func (e jobEdit) stopStages() {
 
 // Cancelling single shards.
 //
-// The other shards of the job continue. See "a cancelled task stays stopped" in cli/tests/rules/LAWS.md.
+// The other shards of the job continue. See "a cancelled task stays stopped" in docs/internals/laws.md.
 
 // CancelShards is the command with which a person cancels shards. A pending one fails at once. A leased one is marked, and keeps its lease
 // until its attempt has ended, so that a retry cannot start it a second time while it still runs.

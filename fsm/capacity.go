@@ -184,7 +184,7 @@ func (s *State) jobsToDelete(bytes int64, kept *Spec) (jobs []*Job, short int64)
 // still wait for their output.
 const largeJob = 1 << 20
 
-// isDeletable reports whether the job is finished and may be evicted from a full ledger. See "needed files stay" in cli/tests/rules/LAWS.md.
+// isDeletable reports whether the job is finished and may be evicted from a full ledger. See "needed files stay" in docs/internals/laws.md.
 func (j *Job) isDeletable(uptime task.Millis) bool {
 	if !j.State.Final() || j.EndedUptime == uptime || j.holdsKey(uptime) {
 		return false

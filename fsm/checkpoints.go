@@ -10,7 +10,7 @@ import (
 )
 
 // This file stores checkpoints, from which a later attempt of a shard resumes, and warns of state that they do not save. See "a checkpoint
-// includes its files" in cli/tests/rules/LAWS.md.
+// includes its files" in docs/internals/laws.md.
 
 // Checkpoint is the command that saves the progress of a running attempt. It replaces the shard's previous checkpoint completely, and requires a
 // valid lease.

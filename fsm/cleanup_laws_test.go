@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// See "needs come first", "cleanup is not dropped", "work is prepared" and "a retry keeps its word" in cli/tests/rules/LAWS.md.
+// See "needs come first", "cleanup is not dropped", "work is prepared" and "a retry keeps its word" in docs/internals/laws.md.
 // cleanup_story_test.go makes the jobs and what happens to them.
 func TestCleanupAndRetryKeepTheirLaws(t *testing.T) {
 	tier.Slow(t)

@@ -30,7 +30,7 @@ func (s *State) EachNeeded(f func(task.Sum)) {
 }
 
 // EachUse calls f for each reference to a file, with the file's checksum, the reason to keep it, and the job that produced it ("" for inputs and
-// programs). See "needed files stay" in cli/tests/rules/LAWS.md. The files of failed tasks are omitted: a half-written video must not take the
+// programs). See "needed files stay" in docs/internals/laws.md. The files of failed tasks are omitted: a half-written video must not take the
 // space of other work for weeks.
 func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 	inputs := func(files []task.File) {

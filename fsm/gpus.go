@@ -69,7 +69,7 @@ func MayOverlap(a, b task.GPU) bool {
 func (sh *Shard) GPUs() []task.GPU { return sh.extra().GPUs }
 
 // gpusToReserve returns the GPUs of node n that the grant names. ok is true if they are as many as the stage requests, and each has capacity for
-// one more attempt. See "no GPU is booked beyond its size" in cli/tests/rules/LAWS.md.
+// one more attempt. See "no GPU is booked beyond its size" in docs/internals/laws.md.
 func (c *Grant) gpusToReserve(e stageEdit, n *Node) (held []task.GPU, ok bool) {
 	r := e.spec.Resources
 	if len(c.GPUs) != r.Cards() || len(c.GPUs) == 0 {

@@ -210,7 +210,7 @@ func withNewestNode(t *testing.T) *ledger {
 	return l
 }
 
-// A shard may be what takes the whole machine down. See "dangerous shards stop" in cli/tests/rules/LAWS.md.
+// A shard may be what takes the whole machine down. See "dangerous shards stop" in docs/internals/laws.md.
 func TestLossOfPowerCountsForTheShardButNotForTheNode(t *testing.T) {
 	l := withNewestNode(t)
 	l.ok(0, submit("j", stage("main", 1)))

@@ -294,7 +294,7 @@ func (j *Job) storesContainerLosses() bool {
 // Repeated work.
 //
 // These warnings list the work that has run more than once in a workdir. lanjobs cannot take back what a task has written there, so the second
-// run may find half a file, or change a file again. See "nothing is repeated in silence" in cli/tests/rules/LAWS.md.
+// run may find half a file, or change a file again. See "nothing is repeated in silence" in docs/internals/laws.md.
 
 // Positions is an immutable interval set of a stage's work: indexes in its list of items, numbers of its range, or else shard numbers.
 type Positions struct {

@@ -43,7 +43,7 @@ func (d Departure) keep() worker.Keep {
 	return worker.KeepUnlessHandling
 }
 
-// DepartureFor implements "who goes away hands over" (cli/tests/rules/LAWS.md).
+// DepartureFor implements "who goes away hands over" (docs/internals/laws.md).
 func (c *Core) DepartureFor(next host.StopReason) Departure {
 	switch next {
 	case host.Restarts:

@@ -64,7 +64,7 @@ func (l LeaseTerms) HeartbeatFor(ttl Millis) Millis {
 }
 
 // A worker uses only 8/10 of a lease's TTL. So it stops the task before the leader reassigns the shard, even if their clocks
-// differ by 11 % in speed. See "the holder stops first" in cli/tests/rules/LAWS.md.
+// differ by 11 % in speed. See "the holder stops first" in docs/internals/laws.md.
 const holderShareNum, holderShareDen = 8, 10
 
 // Slack returns how long before Deadlines.End a task's processes are killed: 2 s, and less for a TTL under 60 s.

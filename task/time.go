@@ -29,7 +29,7 @@ func (i Instant) Add(m Millis) Instant { return i + Instant(m) }
 func (i Instant) Sub(j Instant) Millis { return Millis(i - j) }
 
 // Boot is a reading of one machine's monotonic clock, which keeps counting during sleep. It is meaningless on another machine or
-// after a reboot, so it is never sent over the network or used after a reboot. See "boot times stay at home" in cli/tests/rules/LAWS.md.
+// after a reboot, so it is never sent over the network or used after a reboot. See "boot times stay at home" in docs/internals/laws.md.
 type Boot time.Duration
 
 func (b Boot) Add(d time.Duration) Boot { return b + Boot(d) }

@@ -87,7 +87,7 @@ func TestShardsDoNotWaitBehindSlowOnes(t *testing.T) {
 	})
 }
 
-// The oracle checks "one holder per shard" (cli/tests/rules/LAWS.md) meanwhile.
+// The oracle checks "one holder per shard" (docs/internals/laws.md) meanwhile.
 func TestStormsLoseNoShortShard(t *testing.T) {
 	tier.Slow(t)
 	for seed := range int64(tier.Seeds(2)) {

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// This file tests "the majority of copies decides" (cli/tests/rules/LAWS.md).
+// This file tests "the majority of copies decides" (docs/internals/laws.md).
 
 // copyAlerts returns the open and the closed alerts about copies that differ.
 func (m *machine) copyAlerts() (list []*fsm.Alert) {

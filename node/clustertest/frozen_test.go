@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// This file tests "a frozen machine steps back" (cli/tests/rules/LAWS.md).
+// This file tests "a frozen machine steps back" (docs/internals/laws.md).
 
 // stepsBackWithin is two stalls of a standby, and a third in case that the second after them was too short.
 const stepsBackWithin = 95 * time.Second

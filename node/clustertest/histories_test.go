@@ -18,7 +18,7 @@ import (
 	"lanjobs/transport"
 )
 
-// This file tests "two histories are never silent" (cli/tests/rules/LAWS.md). Every other simulation checks in machine.crash that no node
+// This file tests "two histories are never silent" (docs/internals/laws.md). Every other simulation checks in machine.crash that no node
 // reports a split.
 
 // alarmWithin is how soon machines that can reach each other have all stopped.

@@ -71,7 +71,7 @@ func (o *oracle) worksOn(p *process, position int64) {
 	o.worked[p.a.Fence] = append(o.worked[p.a.Fence], position)
 }
 
-// See "each item counts once" in cli/tests/rules/LAWS.md.
+// See "each item counts once" in docs/internals/laws.md.
 func TestStormsLoseNoItem(t *testing.T) {
 	tier.Slow(t)
 	for seed := range int64(tier.Seeds(4)) {

@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// This file tests "the chosen machine is enough" (cli/tests/rules/LAWS.md).
+// This file tests "the chosen machine is enough" (docs/internals/laws.md).
 
 const (
 	voteMovesWithin = 15 * time.Second

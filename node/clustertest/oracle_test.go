@@ -22,7 +22,7 @@ const (
 	expiryLate = 10 * task.Second
 )
 
-// oracle sees every step of every simulated process and every event of every machine. It checks the rules (cli/tests/rules/LAWS.md) that no single node
+// oracle sees every step of every simulated process and every event of every machine. It checks the rules (docs/internals/laws.md) that no single node
 // can check, because they are about what happens elsewhere at the same moment.
 type oracle struct {
 	t     *testing.T

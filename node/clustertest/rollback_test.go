@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// This file tests "one bad disk stops no majority" (cli/tests/rules/LAWS.md).
+// This file tests "one bad disk stops no majority" (docs/internals/laws.md).
 
 // mustStopAlone checks that one machine stops with all its data, and that the others work and say how it rejoins.
 func (h *home) mustStopAlone(vm *resident) {

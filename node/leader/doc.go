@@ -2,7 +2,7 @@
 //
 // Requests from workers and users are queued as commands. One writer goroutine combines the queued commands and the decisions of package
 // plan into a log entry, and waits until Raft has committed it. Commands that arrive meanwhile go into the next entry. The result of a command
-// comes from a committed entry, so a deposed leader cannot grant, renew or end a lease. See "only an entry is proof" in cli/tests/rules/LAWS.md.
+// comes from a committed entry, so a deposed leader cannot grant, renew or end a lease. See "only an entry is proof" in docs/internals/laws.md.
 //
 // # When something fails
 //

@@ -19,7 +19,7 @@ type renewer struct {
 }
 
 // run renews leases until ctx ends. Each round first stops the tasks whose leases have expired, because after the machine has
-// slept the kill must not wait for the network (see "deadlines before everything" in cli/tests/rules/LAWS.md).
+// slept the kill must not wait for the network (see "deadlines before everything" in docs/internals/laws.md).
 func (r *renewer) run(ctx context.Context) {
 	var requests sync.WaitGroup
 	defer requests.Wait()

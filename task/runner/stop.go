@@ -6,7 +6,7 @@ import (
 	"lanjobs/task/runner/guard"
 )
 
-// This file decides what a task has finished after it was told to stop. See "succeeded means finished" in cli/tests/rules/LAWS.md.
+// This file decides what a task has finished after it was told to stop. See "succeeded means finished" in docs/internals/laws.md.
 
 // judgeStop corrects the outcome of a command. o takes every stop for an interruption, and every other success for a whole one.
 func (r *record) judgeStop(e *guard.Exit, o task.Outcome) task.Outcome {

@@ -12,7 +12,7 @@ import (
 //
 // A leader steps down if a majority has not answered for half a second, and a full or lossy link often needs longer. For a follower behind
 // such a link, heartbeat therefore answers in its place, as long as it has been silent for less than Timeout. This is safe, because the
-// answer confirms no entry, and "only an entry is proof" (cli/tests/rules/LAWS.md). It delays no failover, because the followers count their
+// answer confirms no entry, and "only an entry is proof" (docs/internals/laws.md). It delays no failover, because the followers count their
 // own time.
 func (t *Transport) heartbeat(id raft.ServerID, target raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	p, clock := t.peer(task.NodeID(id)), t.layer.Clock

@@ -56,7 +56,7 @@ func (p *pipeline) pass() {
 		case <-p.timer.C():
 			isResting := p.tick()
 			// Raft steps down without answers, so it gets the last one again. That is safe: it confirms no entry, and
-			// "only an entry is proof" (cli/tests/rules/LAWS.md).
+			// "only an entry is proof" (docs/internals/laws.md).
 			if isResting && len(queue) == 0 {
 				queue = append(queue, p.pause.answer)
 			}

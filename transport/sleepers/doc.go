@@ -1,5 +1,5 @@
 // Package sleepers knows which members sleep, and leaves them alone as long as they can call. A packet can wake a Mac or a Windows PC, which
-// then falls asleep again without warning. But "finding each other comes first" (cli/tests/rules/LAWS.md).
+// then falls asleep again without warning. But "finding each other comes first" (docs/internals/laws.md).
 //
 // A Table holds what this node knows, and is the gate through which all its calls, dials and datagrams pass. A Messenger keeps the table
 // up to date. The package knows nothing of votes, tasks or the ledger, so it also works on a machine without a ledger, and without a

@@ -55,7 +55,7 @@ func (r *chaosRun) settle() bool {
 }
 
 // retryBlamed retries a job with a shard that three crashes have hit by chance, which lanjobs rightly takes for their cause. See "dangerous
-// shards stop" in cli/tests/rules/LAWS.md. It returns "" if there is none. Jobs that have failed for another reason are left to the verdict.
+// shards stop" in docs/internals/laws.md. It returns "" if there is none. Jobs that have failed for another reason are left to the verdict.
 func (r *chaosRun) retryBlamed() string {
 	var failed apitype.JobList
 	r.request("GET", "jobs?state=failed", nil, &failed)

@@ -1,2 +1,2 @@
-// Package mutants breaks the laws of cli/tests/rules/LAWS.md on purpose, and fails unless a test of the law notices. Run it with make mutants.
+// Package mutants breaks the laws of docs/internals/laws.md on purpose, and fails unless a test of the law notices. Run it with make mutants.
 package mutants

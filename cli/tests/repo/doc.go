@@ -1,3 +1,3 @@
-// Package repo reads the repository for the tests in the folders beside it: its files, its functions, and the laws of cli/tests/rules/LAWS.md. It is
+// Package repo reads the repository for the tests in the folders beside it: its files, its functions, and the laws of docs/internals/laws.md. It is
 // not a part of the program.
 package repo

@@ -8,7 +8,7 @@ import (
 )
 
 // LawsFile lists the laws. Comments cite them by name.
-const LawsFile = "cli/tests/rules/LAWS.md"
+const LawsFile = "docs/internals/laws.md"
 
 // Law is one rule from the tables in LawsFile.
 type Law struct {

@@ -1,3 +1,3 @@
 // Package rules checks the rules of the repository: which package may import which, who may read a clock, that each law of
-// LAWS.md names tests that exist, and that the links of the manual work.
+// laws.md names tests that exist, and that the links of the manual work.
 package rules

@@ -24,7 +24,7 @@ var (
 	commentBreak = regexp.MustCompile(`\n\s*//\s*`)
 	quotedName   = regexp.MustCompile(`"([^"]+)"`)
 	// citation matches one or more names in quotes, followed by the page on which they are said to stand.
-	citation = regexp.MustCompile(`((?:"[^"\n]+"(?:, | and )?)+)(?: in | \(|, )([\w/]*(?:LAWS|rules)\.md)`)
+	citation = regexp.MustCompile(`((?:"[^"\n]+"(?:, | and )?)+)(?: in | \(|, )([\w/]*(?:laws|rules)\.md)`)
 )
 
 func TestEveryCitedLawExists(t *testing.T) {
@@ -36,7 +36,7 @@ func TestEveryCitedLawExists(t *testing.T) {
 	cited := 0
 	for _, file := range filesEnding(t, ".go") {
 		source := repo.ReadText(t, repo.Root, file)
-		if !strings.Contains(source, "LAWS.md") && !strings.Contains(source, "rules.md") {
+		if !strings.Contains(source, "laws.md") && !strings.Contains(source, "rules.md") {
 			continue
 		}
 		for _, match := range citation.FindAllStringSubmatch(commentBreak.ReplaceAllString(source, " "), -1) {

@@ -26,7 +26,7 @@ const (
 	rememberFor = time.Hour
 )
 
-// Room shares the free space of the data disk among attempts and second copies. See "work waits for room" in cli/tests/rules/LAWS.md.
+// Room shares the free space of the data disk among attempts and second copies. See "work waits for room" in docs/internals/laws.md.
 type Room struct {
 	*cluster
 	store *filestore.Store

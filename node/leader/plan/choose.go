@@ -114,7 +114,7 @@ const staleAfter = task.Hour
 
 // startsAnyway reports whether a shard takes a free slot although a busy machine is expected to finish it sooner.
 func (p *placer) startsAnyway(rs *readyStage, idle, busy *finishEstimate) bool {
-	// Other jobs may take the busy machine's slots for ever. See "no shard starves for an estimate" in cli/tests/rules/LAWS.md.
+	// Other jobs may take the busy machine's slots for ever. See "no shard starves for an estimate" in docs/internals/laws.md.
 	limit := idle.end
 	if !rs.forecast.Timed() {
 		limit = busyPatience.Seconds()

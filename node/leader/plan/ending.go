@@ -10,7 +10,7 @@ import (
 // One entry both ends a task and gives its slot away, so that the slot does not wait for the disks twice. Place therefore sees the ledger from
 // before that end: the job's next stage is not open, and the task still counts for its parallelism and its queue. This file keeps work of a
 // lower rank from taking the capacity meanwhile. The leader calls Place again right after the entry, so no slot stays empty. See "urgent work
-// keeps its slot" in cli/tests/rules/LAWS.md.
+// keeps its slot" in docs/internals/laws.md.
 
 // endingTask is a task that the next entry ends.
 type endingTask struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // This file gives each schedule only a share of a machine. Runs that hang would otherwise pile up until no other schedule can start. See
-// "one schedule cannot stop another" in cli/tests/rules/LAWS.md.
+// "one schedule cannot stop another" in docs/internals/laws.md.
 
 // spareSlotless is how many of a machine's tasks without a slot are set aside, so that each schedule can start while another has all the rest.
 const spareSlotless = 16

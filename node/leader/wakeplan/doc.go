@@ -7,5 +7,5 @@
 //   - rest.go decides when a woken machine may sleep again.
 //
 // The package has no rules of placement. It asks package plan what would start if a machine were awake, so no machine is woken for
-// shards that it would not get. See "only work wakes a machine" in cli/tests/rules/LAWS.md.
+// shards that it would not get. See "only work wakes a machine" in docs/internals/laws.md.
 package wakeplan

@@ -15,7 +15,7 @@ import (
 // This file says what the doctor knows about a member that has not answered, and what it advises.
 
 // seemsGone reports whether nothing suggests that a peer still runs. Only then may a finding offer lanjobs recover or lanjobs node rm
-// ("no harmful advice for a machine that runs", cli/tests/rules/LAWS.md).
+// ("no harmful advice for a machine that runs", docs/internals/laws.md).
 func (n *Node) seemsGone(p Peer) bool {
 	hasFailedTest := p.Err != nil && !p.Untested && !p.Late && !n.Unplugged
 	isHeard := p.Away == 0 || p.Heard

@@ -58,7 +58,7 @@ const (
 	noAnswer
 )
 
-// Watch tells a node when to sleep and when to work again. It implements "a dark wake is no waking" (cli/tests/rules/LAWS.md).
+// Watch tells a node when to sleep and when to work again. It implements "a dark wake is no waking" (docs/internals/laws.md).
 type Watch struct {
 	cfg  Config
 	dark atomic.Bool

@@ -1,5 +1,5 @@
 // Package stalls tells a node that its machine is frozen: it is stopped again and again without notice, and hardly runs in between. The
-// package does not know what follows from that. See "a frozen machine steps back" in cli/tests/rules/LAWS.md.
+// package does not know what follows from that. See "a frozen machine steps back" in docs/internals/laws.md.
 //
 // The usual cause is Modern Standby. Windows then throttles services "to no more than one second of activity every 30 seconds", and
 // does not tell them (Microsoft: "Prepare software for modern standby", and "Desktop Activity Moderator").

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/policy/roster"
 )
 
-// This file implements machines_lost, and "a classroom is one message" (cli/tests/rules/LAWS.md).
+// This file implements machines_lost, and "a classroom is one message" (docs/internals/laws.md).
 
 const lostRule = "machines_lost"
 

@@ -173,7 +173,7 @@ func (l *scan) openAlerts() (open []*fsm.Alert) {
 }
 
 // keep leaves an alert open as it is, unless the rule has already reported its subject. A rule calls it if it no longer finds a problem,
-// but has no sign that the problem has ended. See "resolved means ended" in cli/tests/rules/LAWS.md.
+// but has no sign that the problem has ended. See "resolved means ended" in docs/internals/laws.md.
 func (l *scan) keep(al *fsm.Alert) {
 	l.add(problem{subject: al.Subject, job: al.Job, raise: al.Severity == task.SeverityHigh, describe: func() (string, string) { return al.Text, al.Fix }})
 }

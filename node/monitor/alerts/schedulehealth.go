@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/policy/schedule"
 )
 
-// This file judges each schedule by its outcome, and asks for no cause. See "a schedule succeeds or says so" in cli/tests/rules/LAWS.md.
+// This file judges each schedule by its outcome, and asks for no cause. See "a schedule succeeds or says so" in docs/internals/laws.md.
 
 // scheduleHealth says how a schedule is doing. The leader keeps it until the next evaluation.
 type scheduleHealth struct {

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/runner/guard"
 )
 
-// This file decides whether a file is half written. See "no half-written state is saved" in cli/tests/rules/LAWS.md. Its times are those
+// This file decides whether a file is half written. See "no half-written state is saved" in docs/internals/laws.md. Its times are those
 // for which the task has run, because a frozen program does not finish its file.
 
 const (

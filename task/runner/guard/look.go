@@ -9,7 +9,7 @@ import (
 )
 
 // This file serves checkpoint_every: it says which files a task is writing, and holds the task still while the node copies them. See "a save
-// leaves no task frozen" in cli/tests/rules/LAWS.md.
+// leaves no task frozen" in docs/internals/laws.md.
 
 // Look says what a task was writing at one moment.
 type Look struct {

@@ -1,6 +1,6 @@
 // Package killtimer lets the kernel of Linux end the tasks of a guard that does not get to run, for example because the machine is out of
 // memory. A timer kills the guard when a lease ends, and its death kills the process groups that are attached to the timer.
-// See "no task outlives its lease" in cli/tests/rules/LAWS.md. The package knows deadlines and process groups, but no attempts.
+// See "no task outlives its lease" in docs/internals/laws.md. The package knows deadlines and process groups, but no attempts.
 //
 // # Timers
 //

@@ -1,5 +1,5 @@
 // Package watcher kills the processes of all tasks when their guard dies, also if the node has died with it. See "no task outlives its lease"
-// in cli/tests/rules/LAWS.md. It knows no leases, and nothing of attempts but their processes.
+// in docs/internals/laws.md. It knows no leases, and nothing of attempts but their processes.
 //
 // The watcher is the parent of the guard. It is a /bin/sh with a command line that does not say lanjobs, so a kill of everything with that
 // name or program misses it. It sleeps until the guard fails, and then becomes this program again to kill what is left (Sweep).

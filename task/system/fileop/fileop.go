@@ -1,4 +1,4 @@
-// Package fileop renames and deletes files: "a file that is held for a moment fails nothing" (cli/tests/rules/LAWS.md).
+// Package fileop renames and deletes files: "a file that is held for a moment fails nothing" (docs/internals/laws.md).
 //
 // Windows refuses both while a program has the file open without FILE_SHARE_DELETE (Microsoft's pages on DeleteFile and CreateFile). Virus
 // scanners and the search index open every new file. So there these functions try again for a short time, as the go command does

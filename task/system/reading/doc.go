@@ -1,5 +1,5 @@
 // Package reading asks the operating system so that a call which hangs stops nobody: "a slow system call stops no node"
-// (cli/tests/rules/LAWS.md). It knows neither what is asked nor what the answers mean.
+// (docs/internals/laws.md). It knows neither what is asked nor what the answers mean.
 //
 //	Ask            makes one call, and waits for it for a limited time
 //	Reader.Output  does the same with a program; Reader.Start starts one that is to keep running

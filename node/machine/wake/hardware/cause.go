@@ -36,7 +36,7 @@ const (
 	byPacket waker = "Wake-on-LAN"
 )
 
-// cause knows what has woken the machine. It implements "only a woken machine is put to sleep" (cli/tests/rules/LAWS.md). Each method first looks for
+// cause knows what has woken the machine. It implements "only a woken machine is put to sleep" (docs/internals/laws.md). Each method first looks for
 // a sleep, so that a new alarm is never taken for the one that has rung.
 type cause struct {
 	clock task.Clock
