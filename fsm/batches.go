@@ -515,7 +515,8 @@ func (j *Job) takesSample(stage int) bool {
 // initialBatchCount returns how many shards the stage had before any was split.
 func (e stageEdit) initialBatchCount() int { return e.spec.ShardsFor(len(e.j.Items(e.i))) }
 
-// pickSampleItem returns the position in r of the item to try alone. Both ends of the list are tried, because bad items often come first or last.
+// pickSampleItem picks an item of the failed batch r to run alone, which shows whether all items fail. It returns the position in the whole list.
+// Both ends of the list are tried, because bad items often come first or last.
 // The other picks are scattered by a hash, so that they do not fall in step with a list in which, say, every fourth item is bad.
 func (e shardEdit) pickSampleItem(r task.ShardRange) int64 {
 	switch {

@@ -211,7 +211,8 @@ func (r *Removals) isUsed() bool { return r.Count > 0 || len(r.Submits) > 0 }
 
 func (r *Removals) size() int64 { return int64(len(r.Files)) * 96 }
 
-// add counts the removal of a job, and records the job's files. It never overwrites an element, because a snapshot may share the list.
+// add counts the removal of a job, and records its files, so that the machines delete their copies. It never overwrites an element,
+// because a snapshot may share the list.
 func (r *Removals) add(j *Job) {
 	r.Count++
 	noted := map[task.Sum]bool{}

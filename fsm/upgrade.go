@@ -56,7 +56,7 @@ type SetUpgrade struct {
 	Replaces   string // the target version that the sender has seen, to detect a concurrent change
 }
 
-// Needs returns the feature of the command.
+// Needs returns the feature level that all members must have before the leader may use this command.
 func (*SetUpgrade) Needs() task.Feature { return task.Upgrades }
 
 func (c *SetUpgrade) apply(s *State) Result {
@@ -106,7 +106,7 @@ type StepUpgrade struct {
 	Problem string
 }
 
-// Needs returns the feature of the command.
+// Needs returns the feature level that all members must have before the leader may use this command.
 func (*StepUpgrade) Needs() task.Feature { return task.Upgrades }
 
 func (c *StepUpgrade) apply(s *State) Result {

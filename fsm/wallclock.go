@@ -111,8 +111,8 @@ type Span struct{ From, To int64 }
 // maxSpans limits how many periods of completed runs a schedule remembers. Above the limit, the two oldest periods are merged.
 const maxSpans = 16
 
-// recordRun adds the run planned for the time due to Done, so that it is never repeated. before is the time of the previous run, and between is
-// true if runs between the two were dropped.
+// recordRun adds the run planned for the time due to the intervals in Done, so that it is never repeated. It extends the interval that ends at
+// before, the time of the previous run. If runs between the two were dropped (between), it starts a new interval.
 func (sc *Schedule) recordRun(before, due int64, between bool) {
 	from := due
 	if !between && slices.ContainsFunc(sc.Done, func(d Span) bool { return d.To == before }) {

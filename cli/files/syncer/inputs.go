@@ -113,8 +113,8 @@ func (n *InputNotes) SharedSum(ctx context.Context, path string) (task.Sum, erro
 	return e.sum, nil
 }
 
-// DigestOf records in as the current shared inputs, and returns their digest, which is a part of Line.Work. A former input that the command line now
-// overwrites keeps its last checksum in the digest, because dropping it would outdate all rows.
+// DigestOf stores in the manifest which input files all rows share, and returns a digest of their checksums. A change of that digest makes all
+// rows out of date. A former input that has become an output of the command keeps its last checksum in the digest, so it changes nothing.
 func (n *InputNotes) DigestOf(in Inputs) string {
 	for _, out := range in.Printed {
 		n.NoteOutput(in.Command, out)
