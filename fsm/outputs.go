@@ -172,7 +172,7 @@ func (c *PutState) apply(s *State) Result {
 	return Result{Version: entry.Version}
 }
 
-// findWrite looks up a request id among the task's recent writes of checkpoints and job state, to detect a duplicate. If ok is true, version is
+// findWrite looks up a request id among the task's recent writes of outputs and job state, to detect a duplicate. If ok is true, version is
 // the version number that the original write got.
 func (sh *Shard) findWrite(r task.RequestID) (version uint64, ok bool) {
 	for _, w := range sh.extra().Writes {
