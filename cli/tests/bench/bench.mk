@@ -1,14 +1,17 @@
 # The Makefile includes this file. README.md says what each benchmark measures.
 
 ##@ Benchmarks
-.PHONY: compare bench bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu screenshots
+.PHONY: compare bench bench-readme bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu screenshots
 
-compare bench bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare bench bench-readme bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
 	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
 
 bench: build ## a cluster of three, and the ledger alone (Linux; some of it: PARTS=idle,leaders; idle machines beside an older program, as root: PARTS=quiet BEFORE=FILE)
 	LANJOBS_BENCH=$(PARTS) LANJOBS_BENCH_BEFORE=$(abspath $(BEFORE)) bash .ci/bench.sh
+
+bench-readme: build ## the README's table, beside ffmpeg, GNU parallel and xargs (as root, on two idle cores; about 12 minutes; less work: SCALE=0.1)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestReadme$$' -timeout 1h
 
 bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h

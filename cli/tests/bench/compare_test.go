@@ -21,6 +21,7 @@ import (
 const (
 	compareSlots    = 2
 	compareCommands = 1500
+	compareRounds   = 5
 	startRounds     = 11
 	idleTime        = 10 * time.Second
 )
@@ -64,7 +65,7 @@ func chosenRows(t *testing.T, list string) (rows []compareRow) {
 func TestCompare(t *testing.T) {
 	chosen := os.Getenv("LANJOBS_BENCH_ROWS")
 	rows := chosenRows(t, chosen)
-	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("LANJOBS_BENCH_TURNS"), "5"))
+	rounds, err := strconv.Atoi(cmp.Or(os.Getenv("LANJOBS_BENCH_TURNS"), strconv.Itoa(compareRounds)))
 	if err != nil || rounds < 1 {
 		t.Fatal("TURNS must be a number above 0")
 	}
@@ -72,8 +73,7 @@ func TestCompare(t *testing.T) {
 	if !isolated(t) {
 		return
 	}
-	b := newBench(t)
-	c := &comparison{bench: b, program: filepath.Join(b.dir, "true"), node: b.alone(compareSlots).nodes[0]}
+	c := newComparison(newBench(t))
 	silent, printing := []*tool{c.xargs()}, []*tool{c.xargsEcho()}
 	for _, row := range rows {
 		if x := row.start(c); x.prints {
@@ -87,7 +87,7 @@ func TestCompare(t *testing.T) {
 	fmt.Printf("`make compare` on %s:\n", machine())
 	for _, tools := range [][]*tool{silent, printing} {
 		if len(tools) > 1 {
-			c.measureRates(tools, rounds)
+			c.measureRates(tools, rounds, compareCommands)
 			printRates(tools)
 		}
 	}
@@ -128,6 +128,10 @@ type comparison struct {
 	*bench
 	program string // a link, so that it can change under workers whose command is fixed
 	node    *benchNode
+}
+
+func newComparison(b *bench) *comparison {
+	return &comparison{bench: b, program: filepath.Join(b.dir, "true"), node: b.alone(compareSlots).nodes[0]}
 }
 
 // tool is one way to run commands, and what was measured of it.
@@ -210,17 +214,17 @@ func (c *comparison) measureIdle(tools []*tool) {
 	}
 }
 
-func (c *comparison) measureRates(tools []*tool, rounds int) {
+func (c *comparison) measureRates(tools []*tool, rounds, commands int) {
 	for range rounds {
 		for _, x := range tools {
 			before, begin := c.lastPID(), time.Now()
-			x.run(compareCommands)
+			x.run(commands)
 			x.rounds = append(x.rounds, time.Since(begin))
-			if started := c.lastPID() - before; started >= 0 && started < compareCommands { // below 0, the numbers have begun again
-				c.t.Fatalf("%s has started only %d processes for %d commands", x.name, started, compareCommands)
+			if started := c.lastPID() - before; started >= 0 && started < commands { // below 0, the numbers have begun again
+				c.t.Fatalf("%s has started only %d processes for %d commands", x.name, started, commands)
 			}
-			if x.succeeded != nil && x.succeeded() != compareCommands {
-				c.t.Fatalf("%s reports that %d of %d commands have succeeded", x.name, x.succeeded(), compareCommands)
+			if x.succeeded != nil && x.succeeded() != commands {
+				c.t.Fatalf("%s reports that %d of %d commands have succeeded", x.name, x.succeeded(), commands)
 			}
 		}
 	}

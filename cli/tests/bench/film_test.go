@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+	"time"
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task/system/systemtest"
@@ -20,9 +21,7 @@ func TestFilmSpeed(t *testing.T) {
 	seconds := cmp.Or(os.Getenv("LANJOBS_FILM_SECONDS"), "210")
 	s := twoMachinesAndAVideo(t, seconds)
 	l := s.Lab
-	direct := s.at("a", "taskset -c 0 ffmpeg -nostdin -v error -i in.mp4 -map 0 -c copy -c:v libx264 direct.mp4")
-	l.Start()
-	ours := s.at("a", "taskset -c 0 lanjobs run film in.mp4 output=ours.mp4")
+	direct, ours := s.encodeBothWays()
 
 	megabytes := func(name string) float64 {
 		info, err := os.Stat(filepath.Join(l.Dir, name))
@@ -58,6 +57,14 @@ func twoMachinesAndAVideo(t *testing.T, seconds string) speedLab {
 	s.at("a", fmt.Sprintf(`ffmpeg -nostdin -v error -f lavfi -i testsrc2=s=1280x720:r=30:d=%[1]s,noise=alls=6:allf=t -f lavfi -i sine=r=48000:d=%[1]s \
 		-c:v libx264 -preset superfast -b:v 12M -c:a aac in.mp4`, seconds))
 	return s
+}
+
+// encodeBothWays times one ffmpeg on in.mp4. Then it starts the machines, and times the recipe film.
+func (s speedLab) encodeBothWays() (direct, ours time.Duration) {
+	direct = s.at("a", "taskset -c 0 ffmpeg -nostdin -v error -i in.mp4 -map 0 -c copy -c:v libx264 direct.mp4")
+	s.Start()
+	ours = s.at("a", "taskset -c 0 lanjobs run film in.mp4 output=ours.mp4")
+	return direct, ours
 }
 
 // TestClipsSpeed prints the table of `make bench-clips`. The clips are as long as those of Live Photos, and differ only in their titles. So

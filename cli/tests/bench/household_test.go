@@ -3,6 +3,8 @@
 package bench
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,9 +21,10 @@ import (
 type computer struct {
 	name     string
 	slots    int
-	slowness float64 // how many times as long its sleeping tasks take
-	cores    float64 // its CPU quota; 0 for none
-	rate     string  // of its link in each direction, as tc writes it; "" for no limit
+	slowness float64       // how many times as long its sleeping tasks take
+	cores    float64       // its CPU quota; 0 for none
+	period   time.Duration // in which the quota is counted; 0 for the kernel's default
+	rate     string        // of its link in each direction, as tc writes it; "" for no limit
 }
 
 // household is a new cluster of unequal machines. The first has created it, and has the files.
@@ -31,7 +34,7 @@ func newHousehold(t *testing.T, computers ...computer) household {
 	needAll(t, "ip", "nft", "nsenter", "unshare", "tc")
 	var groups []string // made before the lab, so that they are removed after its processes have ended
 	for _, c := range computers {
-		groups = append(groups, capCPU(t, c.cores))
+		groups = append(groups, capCPU(t, c))
 	}
 	l, w := harness.LAN(t)
 	for i, c := range computers {
@@ -49,22 +52,29 @@ func newHousehold(t *testing.T, computers ...computer) household {
 	return household{l}
 }
 
-// capCPU returns the file cgroup.procs of a new control group that may use so many cores, or /dev/null for 0.
-func capCPU(t *testing.T, cores float64) string {
-	if cores == 0 {
+// capCPU returns the file cgroup.procs of a new control group with the quota of a computer, or /dev/null if it has none.
+func capCPU(t *testing.T, c computer) string {
+	if c.cores == 0 {
 		return os.DevNull
 	}
-	parent, limit := "/sys/fs/cgroup", "cpu.max"
+	period := cmp.Or(c.period, 100*time.Millisecond).Microseconds()
+	quota := c.cores * float64(period)
+	parent := "/sys/fs/cgroup"
+	type setting struct{ file, value string }
+	settings := []setting{{"cpu.max", fmt.Sprintf("%.0f %d", quota, period)}}
 	own, _ := os.ReadFile("/proc/self/cgroup") // without it, version 2 is tried
 	for line := range strings.Lines(string(own)) {
 		if fields := strings.SplitN(strings.TrimSpace(line), ":", 3); slices.Contains(strings.Split(fields[1], ","), "cpu") { // version 1
-			parent, limit = filepath.Join(parent, "cpu", fields[2]), "cpu.cfs_quota_us"
+			parent = filepath.Join(parent, "cpu", fields[2])
+			settings = []setting{{"cpu.cfs_period_us", fmt.Sprint(period)}, {"cpu.cfs_quota_us", fmt.Sprintf("%.0f", quota)}}
 		}
 	}
 	group, err := os.MkdirTemp(parent, "lanjobs-bench-")
 	if err == nil {
 		t.Cleanup(func() { removeGroup(t, group) })
-		err = os.WriteFile(filepath.Join(group, limit), fmt.Appendf(nil, "%.0f", cores*100_000), 0) // a period has 100,000 µs by default
+		for _, s := range settings {
+			err = errors.Join(err, os.WriteFile(filepath.Join(group, s.file), []byte(s.value), 0))
+		}
 	}
 	if err != nil {
 		t.Fatalf("a CPU quota needs the controller cpu in %s: %v", parent, err)

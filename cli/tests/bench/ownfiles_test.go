@@ -3,9 +3,7 @@
 package bench
 
 import (
-	"cmp"
 	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,10 +17,7 @@ import (
 // task gets other files than its own, or if too many bytes are sent, but never because of a time.
 func TestRowFiles(t *testing.T) {
 	const rows, mostSent = 200, 1.1
-	scale, err := strconv.ParseFloat(cmp.Or(os.Getenv("LANJOBS_BENCH_SCALE"), "1"), 64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	scale := benchScale(t)
 	size := int(20e6 * scale)
 	l, w := harness.LAN(t)
 	for _, name := range []string{"a", "b", "c"} {

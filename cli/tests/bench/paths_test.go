@@ -3,12 +3,10 @@
 package bench
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -61,10 +59,7 @@ func TestPaths(t *testing.T) {
 // healthyRate runs a list whose tasks take half a second, and have an input and a result of 60 kB. It begins a fault, lets the cluster
 // adapt, and returns how many tasks the two other machines then start in a second.
 func healthyRate(t *testing.T, role string, fault func(pathScene)) float64 {
-	scale, err := strconv.ParseFloat(cmp.Or(os.Getenv("LANJOBS_BENCH_SCALE"), "1"), 64)
-	if err != nil || scale <= 0 {
-		t.Fatal("SCALE must be a number above 0, as in: make bench-paths SCALE=0.2")
-	}
+	scale := benchScale(t)
 	adapt := time.Duration(float64(time.Minute) * scale)
 	window := time.Duration(float64(40*time.Second) * scale)
 	l, w := harness.LAN(t)

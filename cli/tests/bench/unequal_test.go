@@ -18,10 +18,7 @@ import (
 // TestUnequal prints the tables of `make bench-unequal`. LANJOBS_BENCH_SCALE multiplies the amount of work. It never fails because of a
 // number.
 func TestUnequal(t *testing.T) {
-	scale, err := strconv.ParseFloat(cmp.Or(os.Getenv("LANJOBS_BENCH_SCALE"), "1"), 64)
-	if err != nil || scale <= 0 {
-		t.Fatal("SCALE must be a number above 0, as in: make bench-unequal SCALE=0.1")
-	}
+	scale := benchScale(t)
 	if os.Geteuid() != 0 {
 		t.Fatal("make bench-unequal needs root, for network namespaces and control groups")
 	}
@@ -41,6 +38,15 @@ func TestUnequal(t *testing.T) {
 		t.Run("small", func(t *testing.T) { benchLink(t, scale, "small", "cksum") })
 		t.Run("large", func(t *testing.T) { benchLink(t, scale, "large", "tr a b") })
 	})
+}
+
+// benchScale returns the factor by which SCALE multiplies the amount of work.
+func benchScale(t *testing.T) float64 {
+	scale, err := strconv.ParseFloat(cmp.Or(os.Getenv("LANJOBS_BENCH_SCALE"), "1"), 64)
+	if err != nil || scale <= 0 {
+		t.Fatal("SCALE must be a number above 0, as in SCALE=0.1")
+	}
+	return scale
 }
 
 // needAll fails a benchmark that lacks a program. A skip would leave out its table in silence.
