@@ -22,7 +22,7 @@ import (
 )
 
 // TestNetExamplesOfTheManual follows each page on a new cluster of mini, nas and pc. The reader sits at mini. Every example must succeed,
-// and so must the page's check in reader.txtar. Package manual says how a page hands an example to another test.
+// and print what the page shows. The page's check in reader.txtar must succeed too. Package manual says how a page hands an example to another test.
 func TestNetExamplesOfTheManual(t *testing.T) { followPages(t) }
 
 // TestNetSlowExamplesOfTheManual does the same with the examples that take too long for CI.
@@ -58,7 +58,7 @@ func followPages(t *testing.T) {
 			var printed strings.Builder
 			for _, e := range examples {
 				e.Text = strings.NewReplacer(ownValues[name]...).Replace(e.Text)
-				printed.WriteString(mini.follow(e))
+				printed.WriteString(mini.followAndCompare(e))
 				mini.run("cd", "", 0)
 			}
 			mini.run(fmt.Sprintf("if [ -e check/%s.sh ]; then cat >printed; sh -ex check/%[1]s.sh </dev/null; fi", name), printed.String(), 0)
@@ -138,6 +138,26 @@ func clusterOfTheReader(t *testing.T) userTerminal {
 	awaitThreeVoters(l)
 	return mini
 }
+
+// followAndCompare follows an example, and checks the output that the page shows for it.
+func (u userTerminal) followAndCompare(e manual.Example) string {
+	u.t.Helper()
+	if e.Output == "" {
+		return u.follow(e)
+	}
+	printed := u.onScreen().follow(e)
+	mustShow(u.t, variesInManual.ReplaceAllString(printed, "VARIES"), variesInManual.ReplaceAllString(e.Output, "VARIES"))
+	return printed
+}
+
+// variesInManual matches what differs between two runs of an example.
+var variesInManual = regexp.MustCompile(strings.Join([]string{
+	`\b(mini|nas|pc)\b`,
+	`\bj[0-9a-z]{6,8}\b`, // a job id
+	`\b((Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d )?\d\d:\d\d(:\d\d)?\b`,
+	`\b([\d.]+[dhms])+\b`,
+	`\b[\d.]+ ([kMG]|[KMG]i)?B\b`,
+}, "|"))
 
 // follow does with an example what its reader does, and returns the output.
 func (u userTerminal) follow(e manual.Example) string {

@@ -38,7 +38,7 @@ func codeBlocks(t *testing.T, page string) (blocks []codeBlock) {
 }
 
 // varying matches what differs between runs: times of day, durations, the leader, and the widths of columns.
-var varying = regexp.MustCompile(`^\d\d:\d\d:\d\d|\b\d+s…?$|leader \w+| {2,}|…`)
+var varying = regexp.MustCompile(`^\d\d:\d\d:\d\d|\b\d+s\b|leader \w+| {2,}|…`)
 
 // mustShow checks that each shown line begins a line of the output, in any order. An ellipsis stands for any text.
 func mustShow(t *testing.T, output, shown string) {
@@ -58,6 +58,14 @@ type userTerminal struct {
 	enter       []string // a command that runs its arguments there
 	enterAsRoot []string
 	patience    time.Duration // how long a command may take
+	hasScreen   bool          // commands write to a pseudo-terminal instead of a pipe
+}
+
+// onScreen returns the same terminal, but its commands print what a person sees. For a pipe, lanjobs adds the lines of -v.
+func (u userTerminal) onScreen() userTerminal {
+	systemtest.NeedPrograms(u.t, "script")
+	u.hasScreen = true
+	return u
 }
 
 // threeTerminals makes the machines of the README and the tutorial. They find each other by name.
@@ -131,15 +139,24 @@ func (u userTerminal) run(commands, stdin string, code int) string {
 	ctx, cancel := context.WithTimeout(u.t.Context(), u.patience)
 	defer cancel()
 	script := `cd "$(cat /tmp/cwd 2>/dev/null || echo ~)"; trap 'pwd >/tmp/cwd' EXIT; ` + commands
+	if u.hasScreen {
+		// The input goes past the pseudo-terminal, which would echo it. The screen is so wide that no line breaks.
+		script = "stty cols 500 rows 24; exec <&3 3<&-; set -e; " + script
+		script = "SHELL=/bin/sh NO_COLOR=1 script -qec " + harness.ShellQuote(script) + " /dev/null 3<&0 </dev/null"
+	}
 	cmd := exec.CommandContext(ctx, u.enter[0], slices.Concat(u.enter[1:], []string{"sh", "-ec", script})...)
 	cmd.WaitDelay = harness.Patience
 	if stdin != "" {
 		cmd.Stdin = strings.NewReader(stdin)
 	}
-	out, err := cmd.CombinedOutput()
+	sent, err := cmd.CombinedOutput()
+	out := string(sent)
+	if u.hasScreen {
+		out = remainsOf(out)
+	}
 	u.t.Logf("$ %s\n%s", strings.TrimSpace(commands), out)
 	if cmd.ProcessState.ExitCode() != code {
 		u.t.Fatalf("want exit code %d, got: %v", code, err)
 	}
-	return string(out)
+	return out
 }

@@ -43,14 +43,14 @@ func TestNetReadmeExamples(t *testing.T) {
 }
 
 // variesInReadme matches the machine that happened to get a task, and the size of a file.
-var variesInReadme = regexp.MustCompile(`\bnas\b|from pc|[\d.]+ [kM]B`)
+var variesInReadme = regexp.MustCompile(`\bnas\b|[\d.]+ [kM]B`)
 
 // followReadme follows the README's set-up on three new machines, and then the section with a heading. Before that, prepare adds what the section
 // needs, and leaves mini in the folder with the reader's files. followReadme returns the terminal of mini.
 // The words after a block's backticks say what it is:
 //
-//	sh on NAME…          commands for each of these machines, which must succeed
-//	sh on mini, lose pc  the same, while the cable of pc is pulled
+//	sh on NAME…          commands for each of these machines, which must succeed at a terminal
+//	sh on mini, lose pc  a command with -v, during which the cable of pc is pulled
 //	yaml file NAME       a file to save on mini, beside some logs
 //	text                 lines that the previous commands have printed
 func followReadme(t *testing.T, heading string, prepare func(terminals map[string]userTerminal)) userTerminal {
@@ -88,7 +88,7 @@ func followReadme(t *testing.T, heading string, prepare func(terminals map[strin
 			}
 		case strings.HasPrefix(b.kind, "sh on "):
 			for _, name := range words[2:] {
-				printed = terminals[name].paste(b.text, 0)
+				printed = terminals[name].onScreen().paste(b.text, 0)
 			}
 		case strings.HasPrefix(b.kind, "yaml file ") && len(words) == 3:
 			mini.run("cat >"+words[2], b.text, 0)

@@ -31,8 +31,8 @@ func TestNetTutorial(t *testing.T) {
 	blocks := codeBlocks(t, repo.ReadText(t, repo.Root, "docs/tutorial.md"))
 	l, w := harness.LAN(t)
 	terminals := threeTerminals(w)
-	mini := terminals["mini"]
-	mini.install(l.Exe)
+	mini := terminals["mini"].onScreen()
+	terminals["mini"].install(l.Exe)
 	service, messages := fakeNtfy(w)
 
 	const topic = "https://ntfy.sh/YOUR-TOPIC"
@@ -54,7 +54,7 @@ func TestNetTutorial(t *testing.T) {
 		case strings.HasPrefix(b.kind, "text paste "):
 			installer := regexp.MustCompile(`(?m)^sh -c .*`).FindString(printed)
 			for _, name := range words[2:] {
-				mustShow(t, terminals[name].paste(installer, 0), strings.ReplaceAll(b.text, "as "+words[2], "as "+name))
+				mustShow(t, terminals[name].onScreen().paste(installer, 0), strings.ReplaceAll(b.text, "as "+words[2], "as "+name))
 			}
 			awaitThreeVoters(l)
 		case b.kind == "text phone":

@@ -18,6 +18,11 @@
 // TestNetExamplesOfTheManual in cli/tests/e2e follows each page on a new cluster. It types the blocks of the kind sh, runs those of the kinds
 // yaml and "sh task" as jobs, and saves those of a kind such as "sh file NAME". testdata/reader.txtar has the files and programs that they expect,
 // and checks that they have reached their goal. A page that names TestNetSlowExamplesOfTheManual is followed in the same way, but not in CI.
+//
+// A block of the kind text directly below an example shows its output. The test runs that example at a terminal, and each line of the block
+// must begin a line of the screen, in any order. Machine names, job ids, times and sizes may differ, and "…" stands for any text. A text
+// block below a sentence is not compared.
+//
 // Two marks take examples away from that test. Each is about the next block, the rest of the section, or the rest of the page:
 //
 //	<!-- TestNetReadmeAtDefaultTempo runs this section. -->

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -18,6 +19,7 @@ type Example struct {
 	IsJob    bool   // it is a job file, or a part of one
 	IsTask   bool   // it is a part of a task's script
 	Text     string
+	Output   string // the block of the kind text directly below it, or ""
 	Coverage
 }
 
@@ -28,7 +30,7 @@ type Coverage struct{ Test, WhyNotRun string }
 func (p Page) Examples() (examples []Example) {
 	var ofBlock, ofSection, ofPage Coverage
 	level, sectionLevel := 0, 0 // of the last heading, and of the one that has ofSection
-	for _, block := range p.Blocks {
+	for i, block := range p.Blocks {
 		coverage, scope := coverageOf(block.comment())
 		switch {
 		case scope == "block":
@@ -45,6 +47,7 @@ func (p Page) Examples() (examples []Example) {
 			}
 		case block.Form == Code && !block.isOutput():
 			example := exampleOf(p.Path, block)
+			example.Output = leadingOutput(p.Blocks[i+1:])
 			example.Coverage = cmp.Or(ofBlock, ofSection, ofPage, Coverage{Test: GeneralTest})
 			examples = append(examples, example)
 			ofBlock = Coverage{}
@@ -68,6 +71,15 @@ func coverageOf(comment string) (coverage Coverage, scope string) {
 func (b Block) isOutput() bool {
 	language, _, _ := strings.Cut(b.Kind, " ")
 	return language == "text" || language == "json"
+}
+
+// leadingOutput returns the text of the first block that a reader sees, if its kind is text.
+func leadingOutput(blocks []Block) string {
+	first := slices.IndexFunc(blocks, func(b Block) bool { return b.Form != Comment })
+	if first < 0 || blocks[first].Kind != "text" {
+		return ""
+	}
+	return blocks[first].Text()
 }
 
 func exampleOf(page string, block Block) Example {

@@ -57,3 +57,15 @@ func TestMarksSayWhoRunsAnExample(t *testing.T) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
 }
+
+func TestOutputIsTheTextDirectlyBelowAnExample(t *testing.T) {
+	const example, text = "´´´sh\nls\n´´´\n", "´´´text\na.txt\n´´´\n"
+	page := pageOf("a.md", example+text+example+"<!-- end help -->\n"+text+example+"Another run prints:\n"+text+example)
+	var got []string
+	for _, e := range page.Examples() {
+		got = append(got, e.Output)
+	}
+	if want := []string{"a.txt\n", "a.txt\n", "", ""}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
