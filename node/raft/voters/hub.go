@@ -26,20 +26,23 @@ func leadToHub(seats []seat) seatChange {
 	if !mayMove || !slices.ContainsFunc(seats, isCutOff) {
 		return seatChange{}
 	}
-	hubs := where(seats, func(s seat) bool { return s.DialsAllMs >= lastingLink && s.mayTakeLead() && s.mayBeHubFor(leader) })
+	isHub := func(s seat) bool { return !s.Blocked && s.DialsAllMs >= lastingLink }
+	hubs := where(seats, func(s seat) bool { return isHub(s) && s.mayTakeLead() && s.mayBeHubFor(leader) })
 	return giveLead(bestFirst(hubs))
 }
 
 // leadHome returns the change that passes the lead from a machine that travels to one at home, and to a hub if there is one. Each commit
-// and each lease would otherwise wait for the traveller's link.
+// and each lease would otherwise wait for the traveller's link. A machine without the VPN comes last. It would lose its vote if the
+// traveller went on leading.
 func leadHome(seats []seat) seatChange {
 	leader, mayMove := movableLeader(seats)
 	if !mayMove || !leader.Travels {
 		return seatChange{}
 	}
 	atHome := bestFirst(where(seats, seat.mayTakeLead))
-	hubs := where(atHome, func(s seat) bool { return s.DialsAll })
-	return cmp.Or(giveLead(hubs), giveLead(atHome))
+	dialled := where(atHome, func(s seat) bool { return !s.Blocked })
+	hubs := where(dialled, func(s seat) bool { return s.DialsAll })
+	return cmp.Or(giveLead(hubs), giveLead(dialled), giveLead(atHome))
 }
 
 // movableLeader returns this machine. mayMove is false if a user has chosen a holder of the only vote, who would get the lead back.
@@ -55,7 +58,7 @@ func movableLeader(seats []seat) (leader seat, mayMove bool) {
 func (s seat) mayTakeLead() bool {
 	isLeaving := s.Draining || s.Asleep || s.WasFrozen || s.Travels
 	isUnwanted := !s.Eligible || s.Seat == fsm.NodeDemote
-	return !s.Blocked && !isLeaving && !isUnwanted
+	return !isLeaving && !isUnwanted
 }
 
 // mayBeHubFor reports whether a machine is about as likely to stay as the leader. The cluster will depend on it instead of the leader.

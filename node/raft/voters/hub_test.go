@@ -27,6 +27,7 @@ func TestLeadGoesOnlyToADependableHub(t *testing.T) {
 			"the hub was frozen":       func(_, _, c *seat) { c.WasFrozen = true },
 			"the hub is demoted":       func(_, _, c *seat) { c.Seat = fsm.NodeDemote },
 			"the hub travels":          func(_, _, c *seat) { c.Travels = true },
+			"the hub has a firewall":   func(_, _, c *seat) { c.Blocked = true },
 			"the hub lags":             func(_, _, c *seat) { c.CaughtUp = false },
 			"the leader is promoted":   func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
 			"the leader holds --only":  func(a, _, _ *seat) { a.Only = true },
@@ -47,12 +48,14 @@ func TestLeadGoesOnlyToADependableHub(t *testing.T) {
 func TestTravellerPassesTheLeadHome(t *testing.T) {
 	for want, stories := range map[task.NodeID]map[string]func(leader, b, c *seat){
 		"b": {
-			"all is well":               func(_, _, _ *seat) {},
-			"the traveller is promoted": func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
+			"all is well":                    func(_, _, _ *seat) {},
+			"the traveller is promoted":      func(a, _, _ *seat) { a.Seat = fsm.NodePromote },
+			"b has no VPN, and c is drained": func(_, b, c *seat) { b.Blocked, c.Draining = true, true },
 		},
 		"c": {
 			"b travels too":   func(_, b, _ *seat) { b.Travels = true },
 			"b is a laptop":   func(_, b, _ *seat) { b.Laptop = true },
+			"b has no VPN":    func(_, b, _ *seat) { b.Blocked = true },
 			"only c is a hub": func(_, _, c *seat) { c.DialsAll = true },
 		},
 		"": {
