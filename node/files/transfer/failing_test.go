@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,4 +60,20 @@ func TestNobodyWaitsTwiceForAFailingKeeper(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTravellerTakesCopiesAgainAfterItsLinkHasFailed(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		l.traveller = "b"
+		go l.machines["a"].Run(t.Context())
+		mend := l.refuseCopies("b")
+		_, err := l.save()
+		check(t, err)
+		time.Sleep(5 * time.Minute)
+		mend()
+		time.Sleep(3 * time.Minute)
+		if got, want := l.copies(), []task.NodeID{"a", "b"}; !slices.Equal(got, want) {
+			t.Errorf("got copies on %v, want %v", got, want)
+		}
+	})
 }
