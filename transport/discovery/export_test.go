@@ -98,3 +98,6 @@ func (g *Gossip) Kept() int { return g.running.Load().list.NumMembers() }
 
 // AllowedPacket reports whether a packet is given to memberlist.
 var AllowedPacket = allowedPacket
+
+// ReadAdapters does for the tunnels what a running Gossip does every few seconds.
+func (t *Tunnels) ReadAdapters(table []Interface) { t.read(table, nil) }
