@@ -217,6 +217,19 @@ func TestLaptopChoosesTheVPNAfterItHasLeft(t *testing.T) {
 	})
 }
 
+func TestTravellerIsToldOfItsDisconnectedVPN(t *testing.T) {
+	tier.Slow(t)
+	inHomeOfThree(t, setup{vpn: true}, func(h *home, a, _, laptop *resident) {
+		laptop.chooseVPN(a)
+		laptop.tunnel.down.Store(true)
+		h.leave(laptop)
+		time.Sleep(time.Minute)
+		if advice := laptop.net.VPNAdvice(); !strings.Contains(advice, "its VPN") {
+			t.Errorf("got the advice %q, want one that names the VPN", advice)
+		}
+	})
+}
+
 func TestLaptopIsCarriedInItsSleep(t *testing.T) {
 	tier.Slow(t)
 	inHomeOfThree(t, setup{vpn: true}, func(h *home, a, b, laptop *resident) {

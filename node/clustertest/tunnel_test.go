@@ -21,6 +21,7 @@ var meshVPN = netip.MustParsePrefix("100.64.0.0/24")
 type tunnel struct {
 	host *memnet.Host
 	sent atomic.Int64 // counts dials, writes and datagrams
+	down atomic.Bool  // the user has disconnected the VPN
 }
 
 func newTunnel(n *memnet.Network, id task.NodeID, number int) *tunnel {
@@ -56,7 +57,7 @@ func (t *tunnel) addTo(lan network.System) network.System {
 		},
 		Interfaces: func() ([]discovery.Interface, error) {
 			table, err := lan.Interfaces()
-			return append(table, discovery.Interface{Name: "tailscale0", Up: true, Addrs: []netip.Prefix{netip.PrefixFrom(t.ip(), 32)}}), err
+			return append(table, discovery.Interface{Name: "tailscale0", Up: !t.down.Load(), Addrs: []netip.Prefix{netip.PrefixFrom(t.ip(), 32)}}), err
 		},
 		Toward: func(peer netip.AddrPort) (netip.Addr, bool) {
 			if meshVPN.Contains(peer.Addr()) {

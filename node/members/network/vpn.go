@@ -164,12 +164,15 @@ func (n *Network) VPNAdvice() string {
 	isReached := func(id task.NodeID) bool { return n.Gossip.Tunnels.AnswersDirectly(id) || n.ThroughVPN(id) }
 	isAlone := n.Joined() && !slices.ContainsFunc(n.Answering(), isReached)
 	isAnyAwake := slices.ContainsFunc(n.Others(), func(id task.NodeID) bool { return !n.Sleepers.Asleep(id) })
-	if !isAlone || !isAnyAwake || !n.Gossip.Tunnels.Exist() {
+	if !isAlone || !isAnyAwake {
 		return ""
 	}
 	const blocked = "If the other machines are on, a VPN or firewall on this machine may block the local network"
-	if n.Gossip.Tunnels.Chosen().IsValid() {
+	switch {
+	case n.Gossip.Tunnels.Chosen().IsValid(): // also while that VPN is disconnected, and has no address
 		return blocked + ". If this machine is away from them, check that its VPN connects them"
+	case n.Gossip.Tunnels.Exist():
+		return blocked + ". To work through a VPN that they have too, name a member's address in it: " + paste.Command("lanjobs join VPN-ADDRESS")
 	}
-	return blocked + ". To work through a VPN that they have too, name a member's address in it: " + paste.Command("lanjobs join VPN-ADDRESS")
+	return ""
 }
