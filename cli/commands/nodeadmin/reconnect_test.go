@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/cli/command"
+	"lanjobs/cli/terminal/report"
+	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
 )
 
@@ -23,5 +26,16 @@ func TestJoinSaysWhatItHasDoneAboutAVPN(t *testing.T) {
 	}
 	if got := vpnLine("", vpnLevel); got != "" {
 		t.Errorf("without a VPN, got %q, want nothing", got)
+	}
+}
+
+func TestQuietJoinReportsOnlyTheLossOfAVPN(t *testing.T) {
+	for use, wantsText := range map[apitype.VPNUse]bool{"": false, apitype.VPNAllowed: false, apitype.VPNWithdrawn: true} {
+		var stderr strings.Builder
+		quiet := &screen.Screen{Stderr: &stderr, Quiet: true, Getenv: func(string) string { return "" }}
+		noteVPN(&command.Call{Report: report.New(quiet)}, use, vpnLevel)
+		if got := stderr.String(); (got != "") != wantsText {
+			t.Errorf("%q: got %q on stderr, want a text: %v", use, got, wantsText)
+		}
 	}
 }
