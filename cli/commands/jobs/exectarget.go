@@ -71,7 +71,7 @@ func askForOneTask(c *command.Call, job *apitype.JobView, running []apitype.Shar
 	}
 	hint := "Name one: " + paste.Command("lanjobs exec %s -- %s", taskRef(job, &running[0]), c.After)
 	if len(running) > maxExecChoices {
-		hint += " · All of them: " + paste.Command("lanjobs ps")
+		hint += c.Report.Further("All of them: " + paste.Command("lanjobs ps"))
 	}
 	return &exit.Error{Code: exit.Bad, Detail: strings.Join(lines, "\n"), Hint: hint}
 }
@@ -80,7 +80,7 @@ func askForOneTask(c *command.Call, job *apitype.JobView, running []apitype.Shar
 func explainNoTarget(ctx context.Context, c *command.Call, job *apitype.JobView, ref task.Ref) error {
 	single := singleShard(job, ref)
 	if single == nil {
-		return nothingRuns(job)
+		return nothingRuns(c, job)
 	}
 	v, err := c.API.Read(ctx, apitype.GetShard.At(job.ID, single.Stage, single.Shard))
 	if err != nil {
@@ -95,19 +95,19 @@ func explainNoTarget(ctx context.Context, c *command.Call, job *apitype.JobView,
 	}
 	hint := "Why: " + paste.Command("lanjobs show %s --why", name)
 	if len(v.History) > 0 {
-		hint += " · " + output
+		hint += c.Report.Further(output)
 	}
 	return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("task %s of %s is not running (%s).", name, job.Name, v.State), Hint: hint}
 }
 
-func nothingRuns(job *apitype.JobView) error {
+func nothingRuns(c *command.Call, job *apitype.JobView) error {
 	output := "Its output: " + paste.Command("lanjobs logs %s", job.ID)
 	if job.State.Final() {
 		detail := fmt.Sprintf("%s %s has ended (%s).", job.Name, job.ID, job.State)
 		return &exit.Error{Code: exit.Bad, Detail: detail, Hint: output + filesHint(job, string(job.ID), job.State == task.JobSucceeded)}
 	}
 	detail := fmt.Sprintf("no such task of %s %s is running.", job.Name, job.ID)
-	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: "Its tasks: " + paste.Command("lanjobs show %s --shards", job.ID) + " · " + output}
+	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: "Its tasks: " + paste.Command("lanjobs show %s --shards", job.ID) + c.Report.Further(output)}
 }
 
 // filesHint returns the further hint that names the command for the files of an ended job or task, or "" if the job keeps none.

@@ -80,7 +80,7 @@ func runShow(ctx context.Context, c *command.Call) error {
 		case c.Flags.Bool("shards"), ref.Stage != "":
 			return shardAnswer(ctx, c, job, ref, details)
 		}
-		return jobAnswer(c, job, resultsText(ctx, c, job)), nil
+		return jobAnswer(ctx, c, job), nil
 	})
 }
 
@@ -115,11 +115,29 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 	return await.Incomplete(table)
 }
 
-func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answer {
+func jobAnswer(ctx context.Context, c *command.Call, j *apitype.JobView) screen.Answer {
+	isCalm := c.Screen.CalmOut()
+	results := resultsText(ctx, c, j)
+	var slow *apitype.LeaseView
+	if c.Screen.OutTTY && !c.Screen.ForPrograms() {
+		j = withRealFailure(ctx, c, j)
+		slow = slowestTask(ctx, c, j)
+	}
 	a := screen.Answer{Value: j, Names: []string{string(j.ID)}, Head: []string{fmt.Sprintf("%s %s   %s", j.Name, j.ID, j.State)}, Foot: nextSteps(c, j)}
+	if isCalm {
+		a.Foot = nil
+		if hint := likeliestStep(j, slow, results != ""); hint != "" {
+			a.Foot = []string{"", hint}
+		}
+	} else if results != "" {
+		results += ": " + paste.Command("lanjobs get %s", j.ID)
+	}
 	a.Fact("command", commandText(j.Command, paste.Command("lanjobs show %s --file", j.ID)))
 	a.Fact("submitted", c.Screen.Stamp(&j.Submitted)+screen.Optional(" by %s", j.By))
-	a.Fact("started", c.Screen.Stamp(j.Started))
+	hasWaited := j.Started != nil && j.Started.Sub(j.Submitted) >= noticeableWait
+	if hasWaited || !isCalm {
+		a.Fact("started", c.Screen.Stamp(j.Started))
+	}
 	if j.Ended != nil {
 		a.Fact("ended", c.Screen.Stamp(j.Ended)+" after "+duration.Fine(follow.RunSeconds(j)))
 	}
@@ -137,11 +155,14 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 	if j.Ahead != nil && j.Beside != nil {
 		queue += placeText(*j.Ahead, *j.Beside)
 	}
-	if !j.State.Final() || !c.Screen.CalmOut() { // the place in the queue matters only while the job has work to do
+	if !j.State.Final() || !isCalm { // the place in the queue matters only while the job has work to do
 		a.Fact("queue", queue)
 	}
 	a.Fact("image", strings.Join(j.Images(), ", "))
-	a.Fact("run time", runTimeText(j))
+	a.Fact("run time", runTimeText(c, j))
+	if slow != nil {
+		a.Fact("slow", slowText(slow))
+	}
 	if j.Speedup != nil {
 		a.Fact("speed", j.Speedup.Text())
 	}
@@ -158,7 +179,11 @@ func jobAnswer(c *command.Call, j *apitype.JobView, results string) screen.Answe
 		a.Fact("machine", explanation(c, text))
 	}
 	if j.Error != nil {
-		a.Fact("error", await.ErrorSentence(j))
+		sentence := await.ErrorSentence(j)
+		if isCalm {
+			sentence = await.ErrorText(j)
+		}
+		a.Fact("error", sentence)
 		for _, line := range await.LastMessage(j.Error.Attempt.Tail) {
 			a.Fact("output", line)
 		}
@@ -224,13 +249,22 @@ func placeText(ahead, beside int) (text string) {
 }
 
 // runTimeText formats the run times of a job's shards. For a job with one stage, it also suggests a timeout.
-func runTimeText(j *apitype.JobView) string {
+func runTimeText(c *command.Call, j *apitype.JobView) string {
 	if j.P50Seconds == nil || j.P99Seconds == nil {
 		return ""
 	}
 	text := fmt.Sprintf("P50 %s, P99 %s", duration.Fine(*j.P50Seconds), duration.Fine(*j.P99Seconds))
-	if len(j.Stages) == 1 && j.SuggestedTimeout != nil {
-		text += fmt.Sprintf("; timeout %s, suggested %s (2 to 3 times P99)", timeoutText(j.Stages[0].TimeoutSeconds), duration.Long(*j.SuggestedTimeout))
+	suggests := len(j.Stages) == 1 && j.SuggestedTimeout != nil
+	followsP99 := suggests && *j.SuggestedTimeout <= 3**j.P99Seconds // short tasks get a minimum instead
+	if c.Screen.CalmOut() && !followsP99 && j.Shards.Succeeded < enoughForPercentiles {
+		return ""
+	}
+	if !suggests {
+		return text
+	}
+	text += fmt.Sprintf("; timeout %s, suggested %s", timeoutText(j.Stages[0].TimeoutSeconds), duration.Long(*j.SuggestedTimeout))
+	if followsP99 || !c.Screen.OutTTY { // a script keeps the line that it knows
+		text += " (2 to 3 times P99)"
 	}
 	return text
 }
@@ -356,5 +390,5 @@ func resultsText(ctx context.Context, c *command.Call, j *apitype.JobView) strin
 	text += screen.Optional(", %d only where they were delivered", onlyDelivered)
 	text += screen.Optional(", %d not on any reachable machine", withCopies[0])
 	text += screen.Optional(", %d on one machine only", withCopies[1])
-	return text + ": " + paste.Command("lanjobs get %s", j.ID)
+	return text
 }

@@ -27,7 +27,8 @@ func TestRetryHintIsPlain(t *testing.T) {
 
 func TestShortTimeoutIsShownAsSet(t *testing.T) {
 	j := &apitype.JobView{P50Seconds: new(0.012), P99Seconds: new(0.3), SuggestedTimeout: new(10.0), Stages: []apitype.StageView{{TimeoutSeconds: 0.4}}}
-	if got := runTimeText(j); !strings.Contains(got, "P50 12ms, P99 300ms; timeout 400ms") {
+	c, _ := testCall()
+	if got := runTimeText(c, j); !strings.Contains(got, "P50 12ms, P99 300ms; timeout 400ms") {
 		t.Error(got)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/jobwork/live"
 	"lanjobs/cli/terminal/screen"
@@ -60,9 +61,9 @@ func (d *taskDetails) addTo(ctx context.Context, a *screen.Answer, job *apitype.
 	case d.call.Screen.ForPrograms():
 		return
 	case isRunning:
-		lines = slices.Concat(liveFacts(v), runningSteps(job, v, runsOnWindows(ctx, d.call, v)))
+		lines = slices.Concat(liveFacts(v), d.runningSteps(job, v, runsOnWindows(ctx, d.call, v)))
 	case v.State == task.ShardFailed.String() && strings.HasPrefix(v.Last, task.Outcome{End: task.EndTimeout}.String()):
-		lines = []string{"if it needs longer: " + moreTime(job, taskRef(job, v), stageOf(job, v.Stage))}
+		lines = []string{"if it needs longer: " + await.MoreTime(job, taskRef(job, v), stageOf(job, v.Stage)).Command}
 	default:
 		return
 	}
@@ -101,23 +102,36 @@ func runsOnWindows(ctx context.Context, c *command.Call, v *apitype.ShardView) b
 	return status != nil && slices.ContainsFunc(status.Nodes, func(n apitype.NodeView) bool { return n.Name == v.NodeName && n.OS == "windows" })
 }
 
-// runningSteps says what a person can do about a running task.
-func runningSteps(job *apitype.JobView, v *apitype.ShardView, onWindows bool) []string {
+// runningSteps says what a person can do about a running task. The calm form has one hint: more time once half of it is used.
+func (d *taskDetails) runningSteps(job *apitype.JobView, v *apitype.ShardView, onWindows bool) []string {
 	ref := taskRef(job, v)
 	listFiles := paste.Command("lanjobs exec %s -- ls -l", ref)
 	if onWindows {
 		listFiles = paste.Command("lanjobs exec %s -- cmd /c dir", ref)
 	}
-	steps := []string{"look inside: " + listFiles + " · stop it: " + paste.Command("lanjobs cancel %s", ref)}
+	isCalm := d.call.Screen.CalmOut() || !d.call.Screen.OutTTY && d.call.Report.LimitsHints()
+	look := "look inside: " + listFiles
+	if !isCalm {
+		look += " · stop it: " + paste.Command("lanjobs cancel %s", ref)
+	}
 	stage := stageOf(job, v.Stage)
 	if stage.TimeoutSeconds == 0 {
-		return steps
+		return []string{look}
 	}
 	limit := "its timeout is " + duration.Exact(stage.TimeoutSeconds)
+	isLate := false
 	if v.Live != nil && v.Live.TimeoutLeftSeconds != nil {
+		isLate = *v.Live.TimeoutLeftSeconds < stage.TimeoutSeconds/2
 		limit += ", and about " + duration.Long(*v.Live.TimeoutLeftSeconds) + " is left"
 	}
-	return append(steps, limit+" · more time: "+moreTime(job, ref, stage))
+	extend := limit + " · more time: " + await.MoreTime(job, ref, stage).Command
+	switch {
+	case !isCalm:
+		return []string{look, extend}
+	case isLate:
+		return []string{extend}
+	}
+	return []string{limit, look}
 }
 
 // stageOf returns the stage of a job that has a name, or the zero value.
@@ -128,17 +142,6 @@ func stageOf(job *apitype.JobView, name string) apitype.StageView {
 		}
 	}
 	return apitype.StageView{}
-}
-
-// moreTime returns the command that doubles the timeout of a stage. target is the job, or some of its tasks. Without --dead, a
-// task that has succeeded before the command is typed would lose its result files, and run again.
-func moreTime(job *apitype.JobView, target string, st apitype.StageView) string {
-	key := "timeout"
-	if len(job.Stages) > 1 { // the plain key would change every stage
-		key = "stages." + st.Name + ".timeout"
-	}
-	doubled := duration.Format(task.Millis(2 * st.TimeoutSeconds * float64(task.Second)))
-	return paste.Command("lanjobs retry %s --dead --update --set %s", target, key+"="+doubled)
 }
 
 // addLimitFacts says for each stage of a job which tasks were too large for its memory or its timeout.
@@ -159,6 +162,6 @@ func addLimitFacts(a *screen.Answer, j *apitype.JobView) {
 		if st.TimedOutShards != "" {
 			target += "/" + st.Name + "/" + st.TimedOutShards
 		}
-		a.Fact("timeout", tasks+" timed out. If the work needs longer: "+moreTime(j, target, st))
+		a.Fact("timeout", tasks+" timed out. If the work needs longer: "+await.MoreTime(j, target, st).Command)
 	}
 }

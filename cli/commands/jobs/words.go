@@ -40,3 +40,13 @@ func noteText(c *command.Call, j *apitype.JobView, note string) string {
 	}
 	return explanation(c, note)
 }
+
+// waitsCalmly reports whether a person watches a command wait. The closing line then tells the outcome, so no line need say that it begins.
+func waitsCalmly(c *command.Call) bool {
+	return c.Opt.Wait && c.Screen.CalmOut() && c.Report.LimitsHints()
+}
+
+// hasAnnouncedRerun reports whether the note of sayNamed has already said what runs again now.
+func hasAnnouncedRerun(c *command.Call, accepted *acceptedRetry) bool {
+	return waitsCalmly(c) && accepted.preview.Discarded != nil && accepted.job.WaitsFor == ""
+}

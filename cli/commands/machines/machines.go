@@ -89,7 +89,7 @@ func statusAnswer(ctx context.Context, c *command.Call, v *apitype.ClusterView) 
 	}
 	var last string
 	if len(v.Jobs) == 0 || c.Screen.OutTTY { // a script reads the lines below the headings as jobs
-		last = scheduleLine(ctx, c)
+		last = scheduleLine(ctx, c, len(a.Foot) == 0)
 	}
 	if len(v.Jobs) == 0 {
 		last = cmp.Or(last, jobs.Jobs.None)

@@ -13,13 +13,16 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// scheduleLine returns the line of status about schedules, or "" if there are none.
-func scheduleLine(ctx context.Context, c *command.Call) string {
+// scheduleLine returns the line of status about schedules, or "" if there are none. mayHint allows the command that lists them.
+func scheduleLine(ctx context.Context, c *command.Call, mayHint bool) string {
 	all, err := client.Gather(ctx, c.API, apitype.ListSchedules.Set("next", "1"))
 	if err != nil || len(all.Items) == 0 { // the rest of the status is still worth showing
 		return ""
 	}
-	list := fmt.Sprintf("%s: %s", wording.Count(len(all.Items), "schedule"), paste.Command("lanjobs schedule ls"))
+	list := wording.Count(len(all.Items), "schedule")
+	if mayHint {
+		list += ": " + paste.Command("lanjobs schedule ls")
+	}
 	next := soonest(all.Items)
 	if next == nil {
 		return list

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/jobwork/live"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -61,7 +62,7 @@ func runPs(ctx context.Context, c *command.Call) error {
 	})
 	isForPeople := !c.Screen.ForPrograms() && c.Screen.Format != "name"
 	if err == nil && isForPeople {
-		for _, hint := range w.hints() {
+		for _, hint := range w.hints(c.Report) {
 			c.Report.Note("%s", hint)
 		}
 	}
@@ -123,7 +124,8 @@ func (w workload) table(c *command.Call) screen.Table {
 		length = math.MaxInt
 	}
 	t := screen.NewTable("NODE", "JOB", "ID", "ITEM", "BY", "ELAPSED", "SHARD", "STATE", "ATTEMPT", "PROGRESS", "CPU USED", "MEMORY NOW", "LAST OUTPUT")
-	for _, r := range apitype.TaskRows(w.leases, length) {
+	rows := apitype.TaskRows(w.leases, length)
+	for _, r := range rows {
 		if w.isLive && !c.Screen.OutTTY { // scripts count the columns, so the CPU time must not take the place of an empty one
 			r.Progress = cmp.Or(r.Progress, "-")
 		}
@@ -148,26 +150,49 @@ func (w workload) table(c *command.Call) screen.Table {
 	if c.Screen.OutTTY && w.node != nil { // scripts count the columns
 		t.Drop("NODE")
 	}
+	if c.Screen.OutTTY && c.Screen.Wide() && !c.Screen.Verbose {
+		narrow(c.Screen.Out(), &t, rows)
+	}
 	return t
 }
 
+// shortHeadings are those of the wide table at a terminal.
+var shortHeadings = map[string]string{"SHARD": "TASK", "CPU USED": "CPU", "MEMORY NOW": "MEMORY"}
+
+// narrow removes the columns of the wide table that say nothing. If it is still too wide, those of lesser interest go too.
+func narrow(out *screen.Stream, t *screen.Table, rows []apitype.TaskRow) {
+	if !slices.ContainsFunc(rows, func(r apitype.TaskRow) bool { return r.State != task.ShardRunning.String() }) {
+		t.Drop("STATE")
+	}
+	if !slices.ContainsFunc(rows, func(r apitype.TaskRow) bool { return r.Attempt != "1" && r.Attempt != "-" }) {
+		t.Drop("ATTEMPT")
+	}
+	if !slices.ContainsFunc(rows, func(r apitype.TaskRow) bool { return r.Item != cmp.Or(r.Shard, "-") }) {
+		t.Drop("ITEM")
+	}
+	t.Head = task.Map(t.Head, func(heading string) string { return cmp.Or(shortHeadings[heading], heading) })
+	if out.Width > 0 {
+		out.DropToFit(t, "BY", len("LAST OUTPUT"))
+		out.DropToFit(t, "JOB", len("LAST OUTPUT"))
+	}
+}
+
 // hints says what the table leaves out, and how the owner of a machine gets it back.
-func (w workload) hints() []string {
+func (w workload) hints(r *report.Reporter) []string {
 	if len(w.leases) == 0 {
 		return []string{"Not listed: programs that finished tasks have left running (leave_running), and jobs that wait. For those jobs: " + paste.Command("lanjobs ls")}
 	}
-	const stopJob = " · to stop a job: "
-	cancel := paste.Command("lanjobs cancel ID")
+	stopJob := r.Further("to stop a job: " + paste.Command("lanjobs cancel ID"))
 	if w.isLive { // people ask for these columns because one task looks wrong
-		return []string{"To look at one task: " + paste.Command("lanjobs show ID/STAGE/N") + " · if it hangs: " + paste.Command("lanjobs help stuck")}
+		return []string{"To look at one task: " + paste.Command("lanjobs show ID/STAGE/N") + r.Further("if it hangs: "+paste.Command("lanjobs help stuck"))}
 	}
 	switch n := w.node; {
 	case n == nil:
-		return []string{"To get a machine back: " + paste.Command("lanjobs node yield NODE --for 2h") + stopJob + cancel}
+		return []string{"To get a machine back: " + paste.Command("lanjobs node yield NODE --for 2h") + stopJob}
 	case n.Away(), n.State == apitype.NodeLeft, n.State == apitype.NodeDraining: // the rows say what happens
 		return nil
 	case n.State == task.NodeYielding:
-		return []string{n.Name + " yields already. To move these tasks away too: " + paste.Command("lanjobs node drain %s", n.Name) + stopJob + cancel}
+		return []string{n.Name + " yields already. To move these tasks away too: " + paste.Command("lanjobs node drain %s", n.Name) + stopJob}
 	}
-	return []string{"To get " + w.node.Name + " back: " + paste.Command("lanjobs node yield %s --for 2h", w.node.Name) + stopJob + cancel}
+	return []string{"To get " + w.node.Name + " back: " + paste.Command("lanjobs node yield %s --for 2h", w.node.Name) + stopJob}
 }

@@ -14,6 +14,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/recipe"
+	"lanjobs/task/text/duration"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 )
@@ -25,11 +26,14 @@ func reportByCause(ctx context.Context, c *command.Call, j *apitype.JobView, nod
 	work := atFault.Work()
 	hasItems := atFault.Items != nil || len(groups) > 0 && len(groups[0].Items) > 0
 	var where, how string
-	var step report.Step
+	var step, repair report.Step
+	if nodeStays {
+		repair = c.Report.Hint(likelyRepair(c, j)) // before the failures, whose causes and last lines are on the screen
+	}
 	fullStop := "."
 	switch {
 	case len(groups) == 0 && nodeStays && j.State == task.JobFailed:
-		step = report.Step{Kind: report.AskWhy, Command: paste.Command("lanjobs show %s --why", j.ID)}
+		step = c.Report.Hint(report.Typing(report.AskWhy, paste.Command("lanjobs show %s --why", j.ID)))
 	case len(groups) == 0:
 	case work.Total == 1 && !hasItems:
 		only := failuresOf(atFault, groups, nodeStays)[0]
@@ -59,9 +63,32 @@ func reportByCause(ctx context.Context, c *command.Call, j *apitype.JobView, nod
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State) + where + screen.Optional(": %s", how) + screen.Optional(" (%s)", screen.OneLine(j.Reason))
 	c.Report.Outcome(report.Outcome{Text: text, End: fullStop + screen.Optional(" %s", step.String())})
-	if step := Correction(j); nodeStays && step.Command != "" {
-		c.Report.Note("%s%s", exit.Indent, step)
+	if repair.Command != "" {
+		c.Report.Note("%s%s", exit.Indent, repair)
 	}
+}
+
+// likelyRepair returns the step that most likely lets a failed job succeed, or the zero Step.
+func likelyRepair(c *command.Call, j *apitype.JobView) report.Step {
+	mayGiveTime := c.Report.LimitsHints() && j.State == task.JobFailed && !j.IsExec && j.Schedule == ""
+	for _, st := range j.Stages {
+		explainsAll := st.TimeoutSeconds > 0 && st.TimedOut > 0 && st.TimedOut == j.Shards.Failed
+		if mayGiveTime && explainsAll {
+			return MoreTime(j, string(j.ID), st)
+		}
+	}
+	return Correction(j)
+}
+
+// MoreTime returns the step that doubles the timeout of a stage. target is the job, or some of its tasks. Without --dead, a
+// task that has succeeded before the command is typed would lose its result files, and run again.
+func MoreTime(job *apitype.JobView, target string, st apitype.StageView) report.Step {
+	key := "timeout"
+	if len(job.Stages) > 1 { // the plain key would change every stage
+		key = "stages." + st.Name + ".timeout"
+	}
+	doubled := duration.Format(task.Millis(2 * st.TimeoutSeconds * float64(task.Second)))
+	return report.Typing(report.NeedsLonger, paste.Command("lanjobs retry %s --dead --update --set %s", target, key+"="+doubled))
 }
 
 // machinesNamed is how many machines a sentence about failures names.
@@ -90,6 +117,7 @@ func Correction(j *apitype.JobView) report.Step {
 
 // SayFailures tells what has failed in a job, for a command that ends with an error of its own.
 func SayFailures(ctx context.Context, c *command.Call, j *apitype.JobView) {
+	c.Report.SkipHints()
 	switch {
 	case c.Report.GroupsFailures():
 		c.Report.Failures(failuresOf(j, failedGroups(ctx, c, j), true))

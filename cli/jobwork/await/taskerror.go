@@ -29,6 +29,19 @@ func sayError(c *command.Call, j *apitype.JobView) {
 
 // ErrorSentence returns a text such as "a.wav failed on nas (exit 1). See: lanjobs logs j7k2xz/main/0#1". j.Error must be set.
 func ErrorSentence(j *apitype.JobView) string {
+	return ErrorText(j) + screen.Optional(" %s", ReadError(j).String())
+}
+
+// ReadError returns the step that prints the output of the attempt in j.Error, or the zero Step if there is none.
+func ReadError(j *apitype.JobView) report.Step {
+	if j.Error == nil || j.Error.Attempt.Tail == "" {
+		return report.Step{}
+	}
+	return report.Typing(report.ReadLog, paste.Command("lanjobs logs %s", j.Error.Ref()))
+}
+
+// ErrorText returns ErrorSentence without its step.
+func ErrorText(j *apitype.JobView) string {
 	e := j.Error
 	var fate string
 	switch {
@@ -37,12 +50,8 @@ func ErrorSentence(j *apitype.JobView) string {
 	case !e.IsPermanent() && !j.State.Final():
 		fate = ", and will be tried again"
 	}
-	var step report.Step
-	if e.Attempt.Tail != "" {
-		step = report.Typing(report.ReadLog, paste.Command("lanjobs logs %s", e.Ref()))
-	}
-	return fmt.Sprintf("%s failed on %s (%s)%s.%s",
-		failedWork(j), wording.FirstFew(e.Nodes, machinesNamed, ", "), screen.OneLine(apitype.NameSignal(e.Attempt.Reason)), fate, screen.Optional(" %s", step.String()))
+	return fmt.Sprintf("%s failed on %s (%s)%s.",
+		failedWork(j), wording.FirstFew(e.Nodes, machinesNamed, ", "), screen.OneLine(apitype.NameSignal(e.Attempt.Reason)), fate)
 }
 
 // failedWork returns what a person calls the task of j.Error.

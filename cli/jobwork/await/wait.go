@@ -75,12 +75,9 @@ func showUntilEnd(ctx context.Context, c *command.Call, ids []task.JobID, from c
 // Stopped returns the error of a command that stops waiting while its jobs continue.
 func Stopped(ctx context.Context, c *command.Call, ids []task.JobID, err error) error {
 	id := string(ids[0])
-	next := report.Typing(report.Follow, paste.Command("lanjobs logs %s -f", id)).String()
-	if !c.Report.Calm() {
-		next += " · " + report.Typing(report.ShowState, paste.Command("lanjobs show %s", id)).String()
-	}
-	next += " · " + report.Typing(report.Stop, paste.Command("lanjobs cancel %s", id)).String()
+	next := stepsForRunning(ctx, c, id)
 	if ctx.Err() != nil {
+		c.Report.SkipHints()
 		sayFailuresSoFar(ctx, c, ids)
 	}
 	subject := "job " + id + " keeps running"
@@ -88,6 +85,22 @@ func Stopped(ctx context.Context, c *command.Call, ids []task.JobID, err error) 
 		subject = fmt.Sprintf("%d jobs keep running", len(ids))
 	}
 	return EndedEarly(ctx, c, err, subject, next)
+}
+
+// stepsForRunning says what to do about a job that the command leaves running. Whoever presses Ctrl-C most likely wants to stop the job.
+func stepsForRunning(ctx context.Context, c *command.Call, id string) string {
+	watch := report.Typing(report.Follow, paste.Command("lanjobs logs %s -f", id))
+	state := report.Typing(report.ShowState, paste.Command("lanjobs show %s", id))
+	stop := report.Typing(report.Stop, paste.Command("lanjobs cancel %s", id))
+	switch {
+	case !c.Report.Calm():
+		return fmt.Sprintf("%s · %s · %s", watch, state, stop)
+	case !c.Report.LimitsHints():
+		return fmt.Sprintf("%s · %s", watch, stop)
+	case context.Cause(ctx) == exit.ErrInterrupted:
+		return stop.String()
+	}
+	return c.Report.Hint(watch).String()
 }
 
 // EndedEarly replaces an error that Ctrl-C or --timeout caused. fate tells the user what happens to the job.

@@ -35,17 +35,17 @@ func (t Task) ReadOutput() Step {
 	return Typing(ReadLog, paste.Command("lanjobs logs %s/%s/%d", t.Job, t.Stage, t.Shard))
 }
 
-// StepFor returns the step that tells more about a failure.
+// StepFor returns the hint that tells more about a failure, if the command may still give one.
 func (r *Reporter) StepFor(f Failure) Step {
 	switch t := f.First; {
 	case t.Job == "" || r.HasCause():
 		return Step{}
 	case f.LastOutput != "":
-		return t.ReadOutput()
+		return r.Hint(t.ReadOutput())
 	case f.EndsInAdvice():
 		return Step{}
 	default:
-		return Typing(ShowTask, paste.Command("lanjobs show %s/%s/%d", t.Job, t.Stage, t.Shard))
+		return r.Hint(Typing(ShowTask, paste.Command("lanjobs show %s/%s/%d", t.Job, t.Stage, t.Shard)))
 	}
 }
 
@@ -69,13 +69,22 @@ func (r *Reporter) OutputIsShown() { r.showsOutput.Store(true) }
 // ShowsOutput reports whether OutputIsShown was called.
 func (r *Reporter) ShowsOutput() bool { return r.showsOutput.Load() }
 
-// Failures tells each cause once, with its items and one next step.
+// Failures tells each cause once, with its items.
 func (r *Reporter) Failures(all []Failure) {
 	if !r.GroupsFailures() {
 		return
 	}
 	r.EndProgress()
 	groups := byCause(all)
+	others := 0
+	var listAll Step
+	for _, f := range groups[min(len(groups), causesShown):] {
+		others += f.Count
+		if f.First.Job != "" {
+			listAll = Typing(ListAll, paste.Command("lanjobs show %s --dead", f.First.Job))
+		}
+	}
+	listAll = r.Hint(listAll) // the causes that are not shown matter more than the details of one that is
 	for _, f := range groups[:min(len(groups), causesShown)] {
 		if f.LastOutput != "" && !r.ShowsOutput() {
 			r.Warn("%s | %s", f.Items[0], f.LastOutput)
@@ -84,14 +93,6 @@ func (r *Reporter) Failures(all []Failure) {
 			f.Cause = "the first: " + f.Cause
 		}
 		r.Warn("failed%s: %s (%s).%s", screen.Optional(" in %s", f.Stage), f.names(), f.Cause, screen.Optional(" %s", r.StepFor(f).String()))
-	}
-	others := 0
-	var listAll Step
-	for _, f := range groups[min(len(groups), causesShown):] {
-		others += f.Count
-		if f.First.Job != "" {
-			listAll = Typing(ListAll, paste.Command("lanjobs show %s --dead", f.First.Job))
-		}
 	}
 	if others > 0 {
 		r.Warn("failed: %d more, for other reasons.%s", others, screen.Optional(" %s", listAll.String()))

@@ -53,6 +53,7 @@ const (
 	TryAgain      StepKind = "try again"
 	TryCorrected  StepKind = "with a corrected script or files"
 	UseCorrection StepKind = "To use the correction"
+	NeedsLonger   StepKind = "If it needs longer"
 	GiveMoreTime  StepKind = "To give more time all the same"
 	MayCorrect    StepKind = "To use a corrected script or files"
 	FollowNew     StepKind = "Follow it"

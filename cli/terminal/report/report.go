@@ -16,6 +16,7 @@ type Reporter struct {
 
 	showsOutput atomic.Bool
 	hasCause    atomic.Bool
+	hasAdvised  atomic.Bool // see Hint
 
 	mu        sync.Mutex
 	lastLine  string

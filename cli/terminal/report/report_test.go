@@ -105,3 +105,24 @@ func TestACauseWithAdviceGetsNoSecondStep(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestATerminalGetsOneHint(t *testing.T) {
+	failures := []Failure{
+		{Items: []string{"a"}, Count: 1, Cause: "exit 1", First: Task{"j1", "main", 0}},
+		{Items: []string{"b"}, Count: 1, Cause: "exit 2", First: Task{"j1", "main", 1}},
+	}
+	for reader, want := range map[string]int{"terminal": 1, "quiet": 2} {
+		got := remains(reader, func(r *Reporter) { r.Failures(failures) })
+		if strings.Count(got, "lanjobs show") != want || !strings.Contains(got, "exit 2") {
+			t.Errorf("%s: got %q, want both causes and %d hints", reader, got, want)
+		}
+	}
+	got := remains("terminal", func(r *Reporter) {
+		r.Next(Typing(FetchLater, "lanjobs get j1"))
+		r.Next(Typing(FetchLater, "lanjobs get j2"))
+		r.Failures(failures)
+	})
+	if strings.Count(got, "lanjobs get") != 2 || strings.Contains(got, "lanjobs show") {
+		t.Errorf("got %q, want both remedies and no hint", got)
+	}
+}

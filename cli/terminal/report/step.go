@@ -36,9 +36,35 @@ func (s Step) String() string {
 	return string(s.Kind) + string(s.Use) + ": " + s.Command
 }
 
-// Next reports a next step on a line of its own.
+// LimitsHints reports whether the command may give only one hint on standard error. With --quiet, each failure keeps its step.
+func (r *Reporter) LimitsHints() bool { return r.Calm() && !r.Screen.Quiet }
+
+// Hint returns an optional step for the caller to print, or the zero Step if the command may give no further hint.
+func (r *Reporter) Hint(step Step) Step {
+	if step.Command == "" || !r.LimitsHints() {
+		return step
+	}
+	if r.hasAdvised.Swap(true) {
+		return Step{}
+	}
+	return step
+}
+
+// SkipHints says that the command ends with a remedy, so that Hint gives out no step.
+func (r *Reporter) SkipHints() { r.hasAdvised.Store(true) }
+
+// Further returns the text that adds a second hint to a line, or "" if hints are limited.
+func (r *Reporter) Further(hint string) string {
+	if r.LimitsHints() {
+		return ""
+	}
+	return " · " + hint
+}
+
+// Next reports a remedy on a line of its own. No hint follows it.
 func (r *Reporter) Next(step Step) {
 	if step.Command != "" {
+		r.SkipHints()
 		r.Note("lanjobs: %s", step)
 	}
 }

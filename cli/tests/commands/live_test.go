@@ -57,7 +57,7 @@ func TestWidePsAddsLiveFactsBehindTheColumnsOfScripts(t *testing.T) {
 	b.w.Screen.OutTTY = true
 	b.w.Screen.Size = func() (int, int) { return 300, 50 }
 	b.expect(exit.Done, "ps", "-o", "wide")
-	mustMatch(t, b.out.String(), `ATTEMPT +CPU USED +MEMORY NOW +LAST OUTPUT +PROGRESS\n`, `1 +1m15s +120MiB +9s +30%\n`)
+	mustMatch(t, b.out.String(), `TASK +STATE +CPU +MEMORY +LAST OUTPUT +PROGRESS\n`, `running +1m15s +120MiB +9s +30%\n`)
 }
 
 func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
@@ -72,6 +72,8 @@ func TestShowOfARunningTaskHasItsFactsAndNextSteps(t *testing.T) {
 	b.w.Screen.OutTTY = true
 	b.w.Screen.Size = func() (int, int) { return 300, 50 }
 	b.expect(exit.Done, "show", "transcode/segments/9")
+	mustMatch(t, b.out.String(), `last printed 9s ago\nits timeout is 5m.*timeout=10m\n$`) // the one hint, because its time runs out
+	b.expect(exit.Done, "show", "transcode/segments/9", "--verbose")
 	mustMatch(t, b.out.String(), want...)
 }
 

@@ -151,6 +151,7 @@ func adviceScenes() []adviceScene {
 			between: goodScript, goal: eventually(`test -e done`)},
 		{kind: report.UseCorrection, setup: badScript + `; lanjobs run --name fixme --on a --files work.sh -- sh work.sh "$PWD" || ` + goodScript,
 			line: `lanjobs retry fixme --wait`, between: `:`, goal: eventually(`test -e done`)},
+		{kind: report.NeedsLonger, line: `lanjobs run --name brief --here --set timeout=5s -- sh -c '[ $LANJOBS_ATTEMPT = 2 ] || sleep 600'`, goal: succeeds("brief")},
 		{kind: report.GiveMoreTime, setup: `echo 'touch "$1/begun"; sleep 600' > work.sh; ` +
 			`lanjobs run --detach --name slow --on a --set timeout=5m --files work.sh -- sh work.sh "$PWD"; ` + eventually(`test -e begun`) + `; echo : >> work.sh`,
 			line: `lanjobs retry slow --update --set timeout=1h`, isAlone: true,

@@ -126,3 +126,41 @@ func withoutChance(text string) string {
 	}
 	return text
 }
+
+// A job has one task that hangs and one that fails. Its screens have run times, so the test counts their lines and commands.
+func TestProcScreensOfATaskInTrouble(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found("ash", "elm", "oak")
+	dir := t.TempDir()
+	typeAtTerminal(l, dir, `mkdir in; for n in 1 2 3 4; do echo $n > in/p$n.txt; done
+		echo "[ -e $PWD/go ]" '|| case $1 in *p2*) sleep 600;; *p3*) echo "cannot read $1" >&2; exit 1;; esac; cp $1 $2' > ocr.sh
+		lanjobs run --detach --name ocr --each 'in/*.txt' --files ocr.sh --results 'out/{/}' -- sh ocr.sh {} out/{/}
+		until lanjobs show ocr | grep -q ' 2/4 .* 1$'; do sleep 0.1; done`)
+	l.WaitFor(harness.Patience, "show names a slow task", func() bool { return strings.Contains(typeAtTerminal(l, dir, "lanjobs show ocr"), "slow") })
+	command := regexp.MustCompile(`lanjobs [a-z]`)
+	for _, scene := range []struct {
+		line      string
+		mostLines int
+		want      string
+	}{
+		{"lanjobs ps", 3, `p2\.txt`},
+		{"lanjobs ps -o wide", 3, `LAST OUTPUT`},
+		{"lanjobs ls", 2, `running +2/4 +1 +0 +1 +\w+\s*$`},
+		{"lanjobs show ocr", 15, `slow +in/p2\.txt`},
+		{"lanjobs show ocr/main/1", 10, `lanjobs exec`},
+		{"lanjobs cancel ocr/main/1 --wait", 4, `(?s)--failed.*p2\.txt\) is cancelled`},
+		{"lanjobs show ocr", 14, `cannot read in/p3\.txt`},
+		{"touch go; lanjobs retry ocr --wait", 3, `4/4`},
+		{"lanjobs retry ocr/main/0 --all --yes --wait", 3, `(?s)p1\.txt.*--previous`},
+		{"lanjobs retry ocr/main/0,1", 3, `main/0,1 --all`},
+		{"lanjobs run --set timeout=1s -- sleep 9", 3, `timeout=2s`},
+	} {
+		shown := withoutChance(remainsOf(typeAtTerminal(l, dir, scene.line)))
+		lines := strings.FieldsFunc(shown, func(r rune) bool { return r == '\n' })
+		isCalm := len(lines) <= scene.mostLines && len(command.FindAllString(shown, -1)) <= 1
+		if !isCalm || !regexp.MustCompile(scene.want).MatchString(shown) {
+			t.Errorf("$ %s\n%swant %s, at most %d lines and one command", scene.line, shown, scene.want, scene.mostLines)
+		}
+	}
+}
