@@ -126,6 +126,7 @@ func loadTable(v *visit, job *apitype.JobView, stages []string) *itemTable {
 	lines := v.linesForPage(job.ID, list.Items)
 	t.addGroups(job.ID, list.Items, lines)
 	t.addAnswers(file, lines)
+	t.omitRepeats(job)
 	t.addLinks(job.ID, v.params("stage", "state"), &list)
 	t.CSV = csvLink(job.ID, stages)
 	if len(stages) == 1 && stageOf(job, stages[0]).Work().Total > itemsPerPage {
@@ -171,6 +172,22 @@ func (t *itemTable) addGroups(job task.JobID, shards []apitype.ShardItems, lines
 			g.Rows = append(g.Rows, itemRow{cells, item.State, machineOf(s, item), fileCellOf(job, s, item.Results), item.OriginalBytes})
 		}
 		t.Groups = append(t.Groups, g)
+	}
+}
+
+// omitRepeats shortens what the rows would say again: that a machine is silent, which the top of the page says, and why output is missing.
+func (t *itemTable) omitRepeats(job *apitype.JobView) {
+	told := map[string]bool{}
+	for _, g := range t.Groups {
+		isAbsent := slices.ContainsFunc(job.Absent, func(a apitype.Absence) bool { return a.Node == g.Node })
+		if isAbsent && g.LeaseSeconds != nil {
+			g.Note = wording.JoinFacts(batchNote(g.ShardItems), "held up")
+		}
+		flaw := g.Line.Flaw
+		if flaw != "" && g.Line.Text == "" && (isAbsent || told[flaw]) {
+			g.Line.Flaw = "output not available"
+		}
+		told[flaw] = true
 	}
 }
 

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"net/url"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"lanjobs/task"
@@ -55,7 +57,7 @@ func oneJob(v *visit) any {
 	}
 	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Table: table, IsExec: v.isExec(&job)}
 	if !job.State.Final() && job.Shards.Total <= maxExplained {
-		d.Why = reasons(v, job.ID)
+		d.Why = withoutAbsences(reasons(v, job.ID), job.Absent)
 	}
 	if job.Shards.Failed > 0 {
 		d.Failures = v.get(apitype.ListDead.Where(url.Values{"job": {string(job.ID)}, "limit": {"3"}})).Items
@@ -118,6 +120,16 @@ func reasons(v *visit, job task.JobID) []reason {
 		out[i] = reason{w, cmp.Or(items[i], taskNumbers(w.Stage, clip.End(w.Shards, 40)))}
 	}
 	return out
+}
+
+// withoutAbsences removes the reasons that only say that a machine which holds tasks is silent. The top of the page says that.
+func withoutAbsences(all []reason, absent []apitype.Absence) []reason {
+	return slices.DeleteFunc(all, func(r reason) bool {
+		return slices.ContainsFunc(absent, func(a apitype.Absence) bool {
+			state, _, _ := strings.Cut(a.Text, ";")
+			return strings.HasPrefix(r.Why, state)
+		})
+	})
 }
 
 // loadResults counts the results of the job, or of the stage that the user has chosen.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -93,6 +94,7 @@ func overview(v *visit) any {
 		jobs.Items = v.Status.Jobs
 	}
 	ended, running := partition(jobs.Items, func(j apitype.JobView) bool { return j.State.Final() })
+	shortenAbsences(running)
 	v.loadHistory()
 	machines := roster.Sum(v.Status.Nodes)
 	rows := jobRows(ended, v.repairs(ended))
@@ -104,6 +106,15 @@ func overview(v *visit) any {
 		Notices: v.Status.Notices, Schedules: first(append(next, followers...), overviewRows), Ended: lines,
 		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),
 		Running: jobRows(someUnfinished(running, 2*overviewRows), nil), MoreRunning: len(running) > 2*overviewRows,
+	}
+}
+
+// shortenAbsences makes the notes of jobs only name their silent machines. The notices above them say the rest.
+func shortenAbsences(jobs []apitype.JobView) {
+	for i := range jobs {
+		for _, a := range jobs[i].Absent {
+			jobs[i].Note = strings.Replace(jobs[i].Note, a.Text, "held up on "+a.NodeName, 1)
+		}
 	}
 }
 

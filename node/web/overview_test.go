@@ -78,3 +78,12 @@ func TestTheHeadlineSaysWhichLossTheClusterSurvives(t *testing.T) {
 		mustContain(t, summaryOf(&status), want)
 	}
 }
+
+func TestAPageSaysOnceThatAMachineIsSilent(t *testing.T) {
+	for _, path := range []string{"/", "/jobs/j7k3q9"} {
+		_, page := visitPage(t, site(&fakeAPI{role: "viewer"}), path)
+		if n := strings.Count(page, "mini-2 does not answer"); n != 1 {
+			t.Errorf("%s says it %d times, want once", path, n)
+		}
+	}
+}

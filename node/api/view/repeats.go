@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
+	"lanjobs/node/leader/why"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )
@@ -28,7 +29,7 @@ func (v *View) repeatNote(s *fsm.Schedule) string {
 			continue
 		}
 		for _, j := range append(v.Jobs.Children(run), run) {
-			if j.HasRepeatedWork() {
+			if why.HasUnaskedRepeats(j) {
 				return "a recent run has repeated work in its folder: " + paste.Command("lanjobs show %s", j.ID)
 			}
 		}

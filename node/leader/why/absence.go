@@ -28,7 +28,7 @@ const (
 func (s *Stage) fateOf(k int) fate {
 	sh, pinned := s.stage.At(k), s.job.PinnedTo(s.index, k) != ""
 	switch {
-	case s.stage.Stopping || s.job.Stops(s.index):
+	case s.stage.Stopping || s.job.Stops(s.index) || sh.WasCancelled():
 		return fateStops
 	case s.failsIfStopped(sh):
 		return fateFails

@@ -2,6 +2,7 @@ package why
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lanjobs/fsm"
@@ -18,8 +19,12 @@ const (
 	maxRepeatsListed = 1000 // limits the size of a job's view
 )
 
-// repeats names the work that has run more than once in a workdir.
+// repeats names the work that has run more than once in a workdir. It returns "" if a person has asked for all of those repeats.
 func (e *Explainer) repeats(j *fsm.Job, w fsm.Warning, who string) string {
+	w.Work = unaskedRepeats(j, w)
+	if len(w.Work.Ranges) == 0 && !w.Work.IsCut {
+		return ""
+	}
 	stage := &j.Spec.Stages[w.Stage]
 	folder, _ := task.Literal(stage.Workdir)
 	folder = task.ShowFile(folder)
@@ -39,6 +44,54 @@ func (e *Explainer) repeats(j *fsm.Job, w fsm.Warning, who string) string {
 		return fmt.Sprintf("items of %s ran more than once in %s, because their batch failed. Check the work on %s", who, folder, list)
 	}
 	return fmt.Sprintf("%s ran again in %s after a failure, so files may be incomplete or changed twice. Check the work on %s", who, folder, list)
+}
+
+// HasUnaskedRepeats reports whether lanjobs itself has run some work of a job more than once in a workdir.
+func HasUnaskedRepeats(j *fsm.Job) bool {
+	return slices.ContainsFunc(j.Warnings, func(w fsm.Warning) bool { return w.Work != nil && len(unaskedRepeats(j, w).Ranges) > 0 })
+}
+
+// unaskedRepeats returns the work of a warning without the shards that only a person's retry has repeated. It keeps all work of batches and
+// ranges, whose items have no history of their own, and a list that is incomplete.
+func unaskedRepeats(j *fsm.Job, w fsm.Warning) *fsm.Positions {
+	spec := &j.Spec.Stages[w.Stage]
+	positionsAreShards := !j.Batched(w.Stage) && spec.Range == nil
+	if !j.WasActedOn() || !positionsAreShards || w.Work.IsCut {
+		return w.Work
+	}
+	var kept []task.ShardRange
+	for _, r := range w.Work.Ranges {
+		for at := r.Start; at < r.End; at++ {
+			last := len(kept) - 1
+			switch {
+			case at < int64(j.Stages[w.Stage].Len()) && wasAskedToRepeat(j.Shard(w.Stage, int(at)), spec, w.Kind):
+			case last >= 0 && kept[last].End == at:
+				kept[last].End++
+			default:
+				kept = append(kept, task.ShardRange{Start: at, End: at + 1})
+			}
+		}
+	}
+	return &fsm.Positions{Ranges: kept}
+}
+
+// wasAskedToRepeat reports whether the history of a shard proves that a person's retry has caused its repeats of one kind.
+func wasAskedToRepeat(sh *fsm.Shard, spec *task.StageSpec, kind fsm.WarningKind) bool {
+	history := sh.History()
+	lacksAttempts := len(history) < int(sh.Tries)-1
+	if lacksAttempts {
+		return false
+	}
+	if kind == fsm.WarnStartedOver { // only a retry starts a cancelled task again
+		return !slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
+			return a.Outcome.End != task.EndCancelled && (a.Outcome.End.Interrupted() || a.Outcome.Lacks != task.Need{})
+		})
+	}
+	// A retry resets the count of failures. After an earlier success, the warning may be about that one.
+	hadSucceeded := slices.ContainsFunc(history, func(a task.AttemptRecord) bool {
+		return a.Fence != sh.Fence && spec.Retry.Judge(a.Outcome) == task.VerdictSucceeded
+	})
+	return sh.State == task.ShardSucceeded && sh.Fails == 0 && !hadSucceeded
 }
 
 // Repeated lists the work that a warning of a repeat is about. It returns nil for any other warning.

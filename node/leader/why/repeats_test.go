@@ -37,3 +37,42 @@ func TestAWarningCountsTheWorkThatItDoesNotName(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestOnlyARepeatThatNobodyAskedForWarns(t *testing.T) {
+	failure, success := task.Outcome{End: task.EndExited, ExitCode: 1}, task.Outcome{End: task.EndExited}
+	for name, x := range map[string]struct {
+		attempts int
+		cancels  bool
+		want     bool
+	}{
+		"a second attempt":        {attempts: 2, want: true},
+		"a retry after a failure": {attempts: 1},
+		"a retry after a cancel":  {attempts: 1, cancels: true},
+	} {
+		c := newCluster(t, stage(func(st *task.StageSpec) {
+			st.Workdir = "/music"
+			st.Retry.Attempts = x.attempts
+		}))
+		c.upgradeAll()
+		report := func(fence task.Fence, o task.Outcome) {
+			c.do(&fsm.Report{Node: "b", Ended: []task.Report{{Job: "j", Fence: fence, Outcome: o}}})
+		}
+		first := c.grant("j", "b", 0)[0]
+		if x.cancels {
+			c.do(&fsm.CancelShards{RequestID: "cancel", Job: "j", Stage: "main", Shards: []task.Range{{}}})
+			report(first, task.Outcome{End: task.EndCancelled})
+		} else {
+			report(first, failure)
+		}
+		c.do(&fsm.RetryJob{RequestID: "retry", Job: "j"}) // with attempts left, it only ends the delay
+		report(c.grant("j", "b", 0)[0], success)
+		j := c.state.Jobs.Get("j")
+		if len(j.Warnings) != 1 {
+			t.Fatalf("%s: the ledger has the warnings %v, want one", name, j.Warnings)
+		}
+		text := c.asStranger().Warning(j, j.Warnings[0])
+		if (text != "") != x.want || HasUnaskedRepeats(j) != x.want {
+			t.Errorf("%s: got the warning %q, want one: %v", name, text, x.want)
+		}
+	}
+}
