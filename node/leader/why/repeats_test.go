@@ -60,7 +60,7 @@ func TestOnlyARepeatThatNobodyAskedForWarns(t *testing.T) {
 		first := c.grant("j", "b", 0)[0]
 		if x.cancels {
 			c.do(&fsm.CancelShards{RequestID: "cancel", Job: "j", Stage: "main", Shards: []task.Range{{}}})
-			report(first, task.Outcome{End: task.EndCancelled})
+			report(first, task.Outcome{End: task.EndCancelled, RunMillis: task.Second})
 		} else {
 			report(first, failure)
 		}
