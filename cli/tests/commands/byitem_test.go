@@ -86,6 +86,15 @@ func TestAnUnclearItemStopsAndRepeatsNothing(t *testing.T) {
 	}
 }
 
+func TestUnknownItemNamesTheEarlierJobThatHasIt(t *testing.T) {
+	b := machineWithItems(t)
+	b.api.add(task.Spec{Name: "ocr", Stages: []task.StageSpec{{Name: "main", Shards: 1, Items: []string{"new.png"}}}})
+	b.expect(exit.NotFound, "retry", "ocr/page04.png")
+	b.wants("stderr", b.err.String(), "j000001/page04.png")
+	b.expect(exit.NotFound, "retry", "ocr/page99.png")
+	b.wants("stderr", b.err.String(), "lanjobs ls --name ocr")
+}
+
 func TestAtLeastForAllStagesNamesTheStageThatFits(t *testing.T) {
 	const album = "name: album\nstages:\n  - {name: thumb, shards: 4, run: make}\n  - {name: sheet, run: join}\n"
 	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", album)
