@@ -690,3 +690,16 @@ func (w laterWork) turns() {
 	}
 	w.must(retries...)
 }
+
+func TestRetryOfASuccessInARunningJobSuggestsAll(t *testing.T) {
+	l := newLedger(t)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", stage("main", 2)))
+	l.ok(0, exit("j1", 0, 0, l.one("j1", 0, 0), 0))
+	j := l.s.Jobs.Get("j1")
+	for shard, want := range []bool{true, false} {
+		c := &RetryJob{Job: "j1", Stage: "main", Shards: []task.Range{{First: shard, Last: shard}}}
+		if hint := c.nothingToRetry(j, j.Spec).Hint; strings.Contains(hint, "--all") != want {
+			t.Errorf("the hint for shard %d is %q, want --all in it: %v", shard, hint, want)
+		}
+	}
+}
