@@ -415,6 +415,29 @@ func TestAnotherChangeWithholdsALongerLimitUntilTheUpdateIsRepeated(t *testing.T
 	l.refuses(updateTo(corrected), "nothing to retry")
 }
 
+func TestJobRecordsOnlyTheUpdatesThatChangeItsWork(t *testing.T) {
+	l, st := newLedger(t), limitedStage(task.Minute, 0)
+	l.ok(0, nodeAt("a", 1, Level), submit("j1", st))
+	l.ok(0, exit("j1", 0, 0, l.one("j1", 0, 0), 0))
+	wantEdits := func(want task.Edits) {
+		t.Helper()
+		l.ok(0, updateTo(st))
+		l.s = reread(t, l.s)
+		if got := l.s.Jobs.Get("j1").Edits; got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	}
+	st.Timeout = task.Hour
+	st.Retry.Attempts++
+	wantEdits(task.Edits{})
+	assigned := l.one("j1", 0, 1)
+	st.Run = "corrected"
+	wantEdits(task.Edits{Count: 1, Since: assigned})
+	l.ok(0, exit("j1", 0, 1, assigned, 0))
+	st.Env = []task.KV{{Name: "V", Value: "new"}}
+	wantEdits(task.Edits{Count: 2, Since: assigned})
+}
+
 func TestMoreTimeForARunningShardRetriesNoOther(t *testing.T) {
 	before, after := limitedStage(task.Minute, 0), limitedStage(task.Hour, 0)
 	before.Retry.Attempts, after.Retry.Attempts = 1, 1

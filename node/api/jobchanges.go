@@ -17,7 +17,7 @@ func (h *jobHandlers) listChanges(_ context.Context, q *request) (*apitype.List[
 		out := newList[apitype.JobChange](v, "JobChangeList")
 		for j := range v.Jobs.NewestFirst {
 			if j.WasActedOn() {
-				out.Items = append(out.Items, apitype.JobChange{Job: j.ID, Version: successVersion(j)})
+				out.Items = append(out.Items, apitype.JobChange{Job: j.ID, Version: successVersion(j), Edits: j.Edits})
 			}
 		}
 		return &out, nil

@@ -93,6 +93,14 @@ func (r *manifest) putNote(job task.JobID, note jobNote) {
 	r.put(entry{snapshot: snapshot{path: jobNotePrefix + string(job)}, state: stateWork, note: text})
 }
 
+// forgetVersion makes the next checkRetries compare a job again, even if the job has not changed.
+func (r *manifest) forgetVersion(job task.JobID) {
+	if note, _ := r.noteOf(job); note.version != "" {
+		note.version = ""
+		r.putNote(job, note)
+	}
+}
+
 // notedJob returns the id of the job if the entry stores a jobNote, and "" otherwise.
 func (e *entry) notedJob() task.JobID {
 	if e.state != stateWork {

@@ -10,17 +10,28 @@ import (
 
 // The ledger decides which attempt of a task counts, and a user may retry a task after the manifest has got its outcome. This file compares the
 // manifest with the ledger, for files and rows alike: before a run is planned, and again when its jobs have ended. Only a later success changes
-// an entry. A retry that still runs, has failed or was cancelled changes nothing, and no run waits for it.
+// an entry, or a success that ran after an update had changed the work. A retry that still runs, has failed or was cancelled changes nothing, and no
+// run waits for it.
 
 // Ledger gives access to the cluster's state of the jobs that a command line has submitted.
 type Ledger interface {
-	// Versions returns the stored jobs that a user may have retried, each with a version string that changes whenever one of its tasks succeeds. It sends
-	// one request, and returns nothing if no cluster answers.
-	Versions(ctx context.Context) map[task.JobID]string
+	// Versions returns the stored jobs that a user may have retried. It sends one request, and returns nothing if no cluster answers.
+	Versions(ctx context.Context) map[task.JobID]JobVersion
 	// Work returns a digest of a job's command as it is now, and of the files that all its tasks get. Limits do not count.
 	Work(ctx context.Context, job task.JobID) (string, error)
 	// Successes returns the tasks of a job that have succeeded and make final results or output.
 	Successes(ctx context.Context, job task.JobID) ([]Success, error)
+}
+
+// JobVersion identifies the state of a job.
+type JobVersion struct {
+	Tag   string // changes with each retry, and whenever a task succeeds
+	Edits task.Edits
+}
+
+// isEditedAt reports whether the attempt with a fencing token may have run after an update had changed the job's work.
+func (v JobVersion) isEditedAt(fence task.Fence) bool {
+	return v.Edits.Count > 0 && fence >= v.Edits.Since
 }
 
 // Success is a task that has succeeded.
@@ -53,30 +64,31 @@ func (f *Folder) checkRetries(ctx context.Context, line *Line) map[string]bool {
 	versions := line.Ledger.Versions(ctx)
 	for _, job := range slices.Sorted(maps.Keys(versions)) {
 		note, isOurs := m.noteOf(job)
-		if !isOurs || note.version == versions[job] {
+		if !isOurs || note.version == versions[job].Tag {
 			continue
 		}
-		if err := c.compareJob(ctx, job, note); err != nil {
+		if err := c.compareJob(ctx, job, note, versions[job]); err != nil {
 			if ctx.Err() == nil {
 				f.Say("lanjobs: note: job %s may have newer results, but cannot be read now: %v", job, err)
 			}
 			continue
 		}
-		note.version = versions[job]
+		note.version = versions[job].Tag
 		m.putNote(job, note)
 	}
 	return c.changed
 }
 
 // compareJob updates each entry whose task in job has a newer success. The entry is reopened to fetch that success if its inputs are unchanged, and
-// otherwise set to run again. Results in place and results that the user has edited stay, with a message.
-func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote) error {
+// otherwise set to run again. Results in place and results that the user has edited stay, with a message. An entry that is done also
+// runs again if its task may have had other work than the submitted one.
+func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote, version JobVersion) error {
 	successes, err := c.line.Ledger.Successes(ctx, job)
 	if err != nil {
 		return err
 	}
 	overtaken := c.supersededBy(job, successes)
-	if len(overtaken) == 0 {
+	if len(overtaken) == 0 && version.Edits.Count == 0 {
 		return nil
 	}
 	inputs, err := c.line.jobInputs(ctx, job)
@@ -84,6 +96,8 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 		return err
 	}
 	c.indexItems()
+	mayHaveOtherWork := inputs != note.inputs || version.Edits.Count > 1 // a second edit may have undone the first
+	isDraft := func(e *entry) bool { return mayHaveOtherWork && version.isEditedAt(e.last.fence) }
 	var inPlace, edited []string
 	for _, e := range overtaken {
 		receipt, isDelivered := unrecordedReceipt(ctx, c.line, c.scanner, &e)
@@ -94,7 +108,7 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 			inPlace = append(inPlace, e.path)
 		case c.hasEditedResult(ctx, &e):
 			edited = append(edited, c.showSource(e.path))
-		case inputs == note.inputs && c.isUntouched(&e):
+		case inputs == note.inputs && !isDraft(&e) && c.isUntouched(&e):
 			c.manifest.reopen(&e)
 			c.changed[e.path] = true
 		default:
@@ -107,7 +121,29 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 		c.manifest.put(e)
 	}
 	c.sayNotFetched(job, inPlace, edited)
+	c.rerunDrafts(job, isDraft, overtaken)
 	return nil
+}
+
+// rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose work may differ from the command line's. It skips
+// the overtaken entries, which compareJob has dealt with, and work in place, which would get a second pass.
+func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, overtaken []entry) {
+	isOvertaken := map[string]bool{}
+	for _, e := range overtaken {
+		isOvertaken[e.path] = true
+	}
+	var drafts []entry
+	for _, e := range c.manifest.entries {
+		isDoneByJob := e.state == stateDone && e.last.job == job && !e.hasUnknownWork()
+		if isDoneByJob && isDraft(e) && !isOvertaken[e.path] && !e.isDoneInPlace() {
+			drafts = append(drafts, *e)
+		}
+	}
+	for _, e := range drafts {
+		e.forceRerun()
+		c.changed[e.path] = true
+		c.manifest.put(e)
+	}
 }
 
 // supersededBy returns copies of the entries whose last attempt was in job, and whose task has a success with a higher fencing token. The copies

@@ -1,6 +1,7 @@
 package syncer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ type ledgerJob struct {
 	fences  map[Success]task.Fence // the keys have no fence
 	retries int
 	updates int
+	edits   task.Edits
 }
 
 func (l *fakeLedger) serve(line *Line) {
@@ -63,12 +65,20 @@ func (l *fakeLedger) retry(id task.JobID, which Success, fails bool) {
 	}
 }
 
-func (l *fakeLedger) Versions(context.Context) map[task.JobID]string {
+// edit updates a job to the work with a number. The submitted work has the number 0.
+func (l *fakeLedger) edit(id task.JobID, work int) {
+	j := l.job(id)
+	j.retries++
+	j.updates = work
+	j.edits = task.Edits{Count: j.edits.Count + 1, Since: cmp.Or(j.edits.Since, l.fence+1)}
+}
+
+func (l *fakeLedger) Versions(context.Context) map[task.JobID]JobVersion {
 	l.requests++
-	versions := map[task.JobID]string{}
+	versions := map[task.JobID]JobVersion{}
 	for id, j := range l.jobs {
 		if j.retries > 0 && !l.isDown {
-			versions[id] = fmt.Sprint(j.retries, "-", len(j.fences))
+			versions[id] = JobVersion{Tag: fmt.Sprint(j.retries, "-", len(j.fences)), Edits: j.edits}
 		}
 	}
 	return versions
@@ -324,6 +334,50 @@ func TestRowOfAJobThatWasUpdatedDuringItsRunRunsAgainInThatRun(t *testing.T) {
 		s.retryRow("j2", 0, "draft#0")
 	})
 	s.wantRows(0, "w(a:)#3", "w(b:)#2")
+}
+
+func TestFirstOutcomeAfterAnEditRunsAgain(t *testing.T) {
+	for name, c := range map[string]struct {
+		edits   []int
+		started int
+	}{
+		"the work has changed":            {[]int{1}, 3},
+		"a second edit has undone that":   {[]int{1, 0}, 3},
+		"the edit is no part of the work": {[]int{0}, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "%.out")
+			w.write("a.src", "1")
+			w.write("b.src", "2")
+			w.onceWhen(func() bool { return w.read("a.out") != "" }, func() {
+				for _, work := range c.edits {
+					w.ledger.edit("j2", work)
+				}
+			})
+			_, err := w.sync()
+			w.must(err)
+			w.wantStarted(c.started)
+			w.wantRun(Summary{Done: 2})
+		})
+	}
+}
+
+func TestOutcomeOfAJobThatWasEditedBetweenTwoRunsRunsAgain(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.write("a.src", "1")
+	w.between = func() error {
+		if w.ledger.fence == 0 && len(w.jobs["j1"].read) == 0 {
+			return nil
+		}
+		return errors.New("Ctrl-C")
+	}
+	_, _ = w.sync()
+	w.between = func() error { return nil }
+	w.ledger.edit("j1", 1)
+	w.retry("j1", "a.src", "draft")
+	_, err := w.sync()
+	w.must(err)
+	w.wantFile("a.out", "w(1)")
 }
 
 // Release 0.12.0 has left such an entry if a row was retried after its failure.

@@ -431,6 +431,12 @@ func (r *syncRun) collect(ctx context.Context, job task.JobID, steps []*Step, w 
 	r.jobs++
 	r.noteJob(ctx, job, r.manifest.get(steps[0].source.path).work)
 	d := newDelivery(r, steps, w)
+	if !d.fetchesRetries { // no comparison has seen the outcomes that arrive now
+		r.manifest.forgetVersion(job)
+	}
+	if err := r.store.save(); err != nil { // a later run could note the job only as an update has left it
+		return err
+	}
 	if err := cmp.Or(r.runner.Collect(ctx, job, d), context.Cause(ctx)); err != nil {
 		d.interrupt()
 		return err
