@@ -3,6 +3,7 @@ package syncer
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -112,11 +113,27 @@ type mountCheck struct {
 }
 
 func newMountCheck(cfg *Config, paths *pathResolver) *mountCheck {
-	c := &mountCheck{cfg: cfg, paths: paths, mounts: mounts{dir: cfg.Memory, mountOf: share.MountOf}}
+	return &mountCheck{cfg: cfg, paths: paths, mounts: newMounts(cfg)}
+}
+
+func newMounts(cfg *Config) mounts {
+	m := mounts{dir: cfg.Memory, mountOf: share.MountOf}
 	if cfg.mountOf != nil {
-		c.mounts.mountOf = cfg.mountOf
+		m.mountOf = cfg.mountOf
 	}
-	return c
+	return m
+}
+
+// blameMount replaces the error of a write to the manifest if its disk has been unmounted during the run.
+func blameMount(cfg *Config, err error) error {
+	if err == nil {
+		return nil
+	}
+	point := newMounts(cfg).missingMount(cfg.Dir)
+	if point == "" {
+		return err
+	}
+	return fmt.Errorf("cannot write the record of --sync: %s is no longer mounted. Mount it again, and repeat the command", task.ShowFile(point))
 }
 
 // checkResultDisk returns an error if the results were on a disk that is not mounted now.

@@ -52,3 +52,23 @@ func TestEmptyFolderOfSourcesCanMoveWithItsResults(t *testing.T) {
 		t.Error("another empty folder has passed for that of the sources")
 	}
 }
+
+func TestRunNamesTheDiskThatGoesAwayDuringItsJob(t *testing.T) {
+	w, top := library(t, "a")
+	usb := filepath.Join(WithoutLinks(top), "usb")
+	point := usb
+	w.cfg.Dir = filepath.Join(usb, "Small")
+	w.cfg.mountOf = func(string) share.Mount { return share.Mount{Point: point} }
+	f, err := Open(t.Context(), w.cfg)
+	w.must(err)
+	defer f.Close()
+
+	if err := os.RemoveAll(usb); err != nil {
+		t.Skipf("the open lock file cannot be deleted here: %v", err)
+	}
+	point = "/"
+	f.store.manifest.remove("a.src")
+	if err := f.store.save(); err == nil || !strings.Contains(err.Error(), "no longer mounted") {
+		t.Errorf("got %v, want an error about the mount", err)
+	}
+}

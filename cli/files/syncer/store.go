@@ -114,9 +114,9 @@ func (st *store) save() error {
 		return nil
 	}
 	if err := st.packs.sync(); err != nil {
-		return fmt.Errorf("cannot write the record of --sync: %w", err)
+		return blameMount(st.cfg, fmt.Errorf("cannot write the record of --sync: %w", err))
 	}
-	return st.manifest.save()
+	return blameMount(st.cfg, st.manifest.save())
 }
 
 // close closes the pack files and releases the locks. It does not save the manifest.
