@@ -89,3 +89,15 @@ func TestJobStoresTheMountPointsOfItsFolder(t *testing.T) {
 		}
 	}
 }
+
+func TestUpdateKeepsTheMountPointsOfTheFolder(t *testing.T) {
+	b := newUpdateMachine(t, "version", "work.sh", "true\n")
+	b.api.view.Level = task.MountedWorkdir.Level
+	b.expect(exit.Done, "run", "--detach", "--name", "score", "--here", "--", "sh", "work.sh")
+	want := []task.WorkdirMount{{Machine: "nas", Point: "/mnt/share"}}
+	b.api.jobs[0].spec.Stages[0].WorkdirMounts = want
+	b.expect(exit.Done, "retry", "score", "--update", "--set", "timeout=1h")
+	if got := b.sent.Stages[0].WorkdirMounts; !slices.Equal(got, want) {
+		t.Errorf("got the mounts %v, want %v", got, want)
+	}
+}
