@@ -34,6 +34,7 @@ func prose(sentence string) string {
 	if strings.HasPrefix(sentence, "shard ") && strings.Contains(sentence, " of job ") { // an alert about one task, as an older leader has stored it
 		sentence = "task" + strings.Replace(sentence[len("shard"):], ": other shards", ": other tasks", 1)
 	}
+	sentence = strings.ReplaceAll(sentence, " tasks done)", " tasks ended)") // that count includes failed tasks, and "done" on a page does not
 	return tasksOfOnlyStage().ReplaceAllString(apitype.ForPeople(sentence), "$1$2")
 }
 

@@ -189,13 +189,17 @@ func jobAnswer(ctx context.Context, c *command.Call, j *apitype.JobView) screen.
 		}
 	}
 	addLimitFacts(&a, j)
-	for _, warning := range j.Warnings {
+	warnings := j.Warnings
+	if c.Screen.MayFold() {
+		warnings = j.LastingWarnings()
+	}
+	for _, warning := range warnings {
 		a.Fact("warning", screen.OneLine(warning))
 	}
-	for _, doubt := range j.Doubts {
-		a.Fact("note", screen.OneLine(doubt))
-	}
 	if c.Screen.OutTTY { // a script keeps the lines that it knows
+		for _, doubt := range j.Doubts {
+			a.Fact("note", screen.OneLine(doubt))
+		}
 		a.Fact("cancelled", screen.Optional("by %s", j.CancelledBy))
 	}
 	a.Fact("reason", reasonText(c, j))

@@ -151,7 +151,7 @@ func (w workload) table(c *command.Call) screen.Table {
 		t.Drop("NODE")
 	}
 	if c.Screen.OutTTY && c.Screen.Wide() && !c.Screen.Verbose {
-		narrow(c.Screen.Out(), &t, rows)
+		narrow(c.Screen, &t, rows)
 	}
 	return t
 }
@@ -160,7 +160,8 @@ func (w workload) table(c *command.Call) screen.Table {
 var shortHeadings = map[string]string{"SHARD": "TASK", "CPU USED": "CPU", "MEMORY NOW": "MEMORY"}
 
 // narrow removes the columns of the wide table that say nothing. If it is still too wide, those of lesser interest go too.
-func narrow(out *screen.Stream, t *screen.Table, rows []apitype.TaskRow) {
+func narrow(s *screen.Screen, t *screen.Table, rows []apitype.TaskRow) {
+	out := s.Out()
 	if !slices.ContainsFunc(rows, func(r apitype.TaskRow) bool { return r.State != task.ShardRunning.String() }) {
 		t.Drop("STATE")
 	}
@@ -173,6 +174,8 @@ func narrow(out *screen.Stream, t *screen.Table, rows []apitype.TaskRow) {
 	t.Head = task.Map(t.Head, func(heading string) string { return cmp.Or(shortHeadings[heading], heading) })
 	if out.Width > 0 {
 		out.DropToFit(t, "BY", len("LAST OUTPUT"))
+	}
+	if out.Width > 0 && !s.Scripted { // a script may search the rows for the name of its job
 		out.DropToFit(t, "JOB", len("LAST OUTPUT"))
 	}
 }

@@ -44,7 +44,11 @@ func ForSlurm(c *command.Call, req *request.Request, spec *task.Spec, isRepeated
 			if req.Command[0] == script.Name {
 				fixed.Command = slices.Concat(script.Command(isExecutable(locate(script.Name))), req.Command[1:])
 			}
-			if !yield(guess.Finding{What: slurm.Explain(script, advice, fixed)}) {
+			found := guess.Finding{What: slurm.Explain(script, advice, fixed)}
+			if advice.IsWrong {
+				found.Kind = guess.WrongResults
+			}
+			if !yield(found) {
 				return
 			}
 		}

@@ -31,6 +31,7 @@ const (
 
 // Advice says what a line lacks to run a script as sbatch would.
 type Advice struct {
+	IsWrong bool     // the script is an array that cannot do without its index
 	Ignored []string // the options of the header that the line could express, but does not
 	Empty   []string // the variables that the script needs, and nobody sets
 
@@ -103,6 +104,7 @@ func (s *Script) adviseArray(a *Advice, line Line) array {
 	}
 	if hasArray {
 		a.Ignored = append(a.Ignored, option{"array", value}.String())
+		a.IsWrong = s.isSh && slices.Contains(a.Empty, IndexVar) && !slices.Contains(s.uses.tested, IndexVar)
 	}
 	switch {
 	case line.Tasks == EachLine:

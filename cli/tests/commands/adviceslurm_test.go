@@ -40,12 +40,19 @@ func TestTheLineForASlurmScriptRunsItsArray(t *testing.T) {
 	}
 }
 
-func TestQuietHidesTheNoteAboutSlurm(t *testing.T) {
+func TestQuietHidesOnlyTheNoteAboutSlurm(t *testing.T) {
 	b := newAdviceMachine(t)
 	b.write("fit.sh", arrayScript)
 	b.write("both.sh", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}\n")
-	b.notesOnlyIf(true, "lanjobs run --detach -- sh fit.sh", "Slurm")
-	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
+	b.notesOnlyIf(true, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
+	for _, right := range []string{
+		"#SBATCH --array=1-4\nfit ${SLURM_ARRAY_TASK_ID:-1}\n",
+		"#SBATCH --array=1-4\n[ -z \"$SLURM_ARRAY_TASK_ID\" ] && all=1\nfit $SLURM_ARRAY_TASK_ID\n",
+		"#SBATCH --time=1\nfit > log$SLURM_JOB_ID\n",
+	} {
+		b.write("right.sh", right)
+		b.notesOnlyIf(false, "lanjobs run -q --detach -- sh right.sh", "Slurm")
+	}
 	b.notesOnlyIf(true, "lanjobs run --detach -- sh both.sh", "timeout=1m")
 	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh both.sh", "Slurm")
 	b.write("both.py", "#SBATCH --array=0-1\nprint(os.getenv('SLURM_ARRAY_TASK_ID') or os.getenv('LANJOBS_SHARD'))\n")

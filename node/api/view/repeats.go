@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"lanjobs/fsm"
-	"lanjobs/node/leader/why"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )
@@ -29,7 +28,7 @@ func (v *View) repeatNote(s *fsm.Schedule) string {
 			continue
 		}
 		for _, j := range append(v.Jobs.Children(run), run) {
-			if why.HasUnaskedRepeats(j) {
+			if j.HasRepeatedWork() {
 				return "a recent run has repeated work in its folder: " + paste.Command("lanjobs show %s", j.ID)
 			}
 		}

@@ -27,6 +27,9 @@ func (v *View) addWarnings(out *apitype.JobView, j *fsm.Job) {
 		if w.Reported == task.Survivors {
 			out.SurvivorWarnings = append(out.SurvivorWarnings, text)
 		}
+		if why.IsAskedRepeat(j, w) {
+			out.AskedWarnings = append(out.AskedWarnings, text)
+		}
 		if j.IsEarly(w) {
 			out.EarlyWarnings = append(out.EarlyWarnings, text)
 		}
@@ -57,7 +60,8 @@ func (v *View) droppedByLastRun(s *fsm.Schedule) (texts []string) {
 		}
 		for _, w := range shownWarnings(run) {
 			_, isReported := w.AsReported()
-			if isReported || w.Kind == fsm.WarnWithheld {
+			isDoubt := w.Reported == warning.MayBeLost
+			if isReported && !isDoubt || w.Kind == fsm.WarnWithheld {
 				texts = append(texts, v.Why().Warning(run, w))
 			}
 		}

@@ -19,12 +19,8 @@ const (
 	maxRepeatsListed = 1000 // limits the size of a job's view
 )
 
-// repeats names the work that has run more than once in a workdir. It returns "" if a person has asked for all of those repeats.
+// repeats names the work that has run more than once in a workdir.
 func (e *Explainer) repeats(j *fsm.Job, w fsm.Warning, who string) string {
-	w.Work = unaskedRepeats(j, w)
-	if len(w.Work.Ranges) == 0 && !w.Work.IsCut {
-		return ""
-	}
 	stage := &j.Spec.Stages[w.Stage]
 	folder, _ := task.Literal(stage.Workdir)
 	folder = task.ShowFile(folder)
@@ -46,33 +42,24 @@ func (e *Explainer) repeats(j *fsm.Job, w fsm.Warning, who string) string {
 	return fmt.Sprintf("%s ran again in %s after a failure, so files may be incomplete or changed twice. Check the work on %s", who, folder, list)
 }
 
-// HasUnaskedRepeats reports whether lanjobs itself has run some work of a job more than once in a workdir.
-func HasUnaskedRepeats(j *fsm.Job) bool {
-	return slices.ContainsFunc(j.Warnings, func(w fsm.Warning) bool { return w.Work != nil && len(unaskedRepeats(j, w).Ranges) > 0 })
-}
-
-// unaskedRepeats returns the work of a warning without the shards that only a person's retry has repeated. It keeps all work of batches and
-// ranges, whose items have no history of their own, and a list that is incomplete.
-func unaskedRepeats(j *fsm.Job, w fsm.Warning) *fsm.Positions {
-	spec := &j.Spec.Stages[w.Stage]
-	positionsAreShards := !j.Batched(w.Stage) && spec.Range == nil
-	if !j.WasActedOn() || !positionsAreShards || w.Work.IsCut {
-		return w.Work
+// IsAskedRepeat reports whether a warning is only about shards that a person's retry has repeated. That is unknown for batches and ranges,
+// whose items have no history of their own, and for a list that is incomplete.
+func IsAskedRepeat(j *fsm.Job, w fsm.Warning) bool {
+	if w.Work == nil || w.Work.IsCut || !j.WasActedOn() {
+		return false
 	}
-	var kept []task.ShardRange
+	spec := &j.Spec.Stages[w.Stage]
+	if j.Batched(w.Stage) || spec.Range != nil {
+		return false
+	}
 	for _, r := range w.Work.Ranges {
 		for at := r.Start; at < r.End; at++ {
-			last := len(kept) - 1
-			switch {
-			case at < int64(j.Stages[w.Stage].Len()) && wasAskedToRepeat(j.Shard(w.Stage, int(at)), spec, w.Kind):
-			case last >= 0 && kept[last].End == at:
-				kept[last].End++
-			default:
-				kept = append(kept, task.ShardRange{Start: at, End: at + 1})
+			if at >= int64(j.Stages[w.Stage].Len()) || !wasAskedToRepeat(j.Shard(w.Stage, int(at)), spec, w.Kind) {
+				return false
 			}
 		}
 	}
-	return &fsm.Positions{Ranges: kept}
+	return true
 }
 
 // wasAskedToRepeat reports whether the history of a shard proves that a person's retry has caused its repeats of one kind.

@@ -38,7 +38,7 @@ func TestAWarningCountsTheWorkThatItDoesNotName(t *testing.T) {
 	}
 }
 
-func TestOnlyARepeatThatNobodyAskedForWarns(t *testing.T) {
+func TestARepeatThatAPersonAskedForIsRecognized(t *testing.T) {
 	failure, success := task.Outcome{End: task.EndExited, ExitCode: 1}, task.Outcome{End: task.EndExited}
 	for name, x := range map[string]struct {
 		attempts int
@@ -71,8 +71,8 @@ func TestOnlyARepeatThatNobodyAskedForWarns(t *testing.T) {
 			t.Fatalf("%s: the ledger has the warnings %v, want one", name, j.Warnings)
 		}
 		text := c.asStranger().Warning(j, j.Warnings[0])
-		if (text != "") != x.want || HasUnaskedRepeats(j) != x.want {
-			t.Errorf("%s: got the warning %q, want one: %v", name, text, x.want)
+		if text == "" || IsAskedRepeat(j, j.Warnings[0]) == x.want {
+			t.Errorf("%s: got the warning %q, want one that is automatic: %v", name, text, x.want)
 		}
 	}
 }

@@ -129,13 +129,8 @@ func (s *Stage) needed() string {
 	var texts []string
 	for _, i := range s.job.Awaited(s.index) {
 		st := &s.job.Stages[i]
-		counts := fmt.Sprintf("%d of %d tasks done", st.Counts[task.ShardSucceeded], st.Len())
-		for _, state := range []task.ShardState{task.ShardFailed, task.ShardCancelled} {
-			if n := st.Counts[state]; n > 0 {
-				counts += fmt.Sprintf(", %d %s", n, state)
-			}
-		}
-		texts = append(texts, fmt.Sprintf("stage %s (%s)", s.job.Spec.Stages[i].Name, counts))
+		done := st.Counts[task.ShardSucceeded] + st.Counts[task.ShardFailed] + st.Counts[task.ShardCancelled]
+		texts = append(texts, fmt.Sprintf("stage %s (%d of %d tasks done)", s.job.Spec.Stages[i].Name, done, st.Len()))
 	}
 	return strings.Join(texts, " and ")
 }

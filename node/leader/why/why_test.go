@@ -210,15 +210,3 @@ func TestSentences(t *testing.T) {
 		t.Errorf("the sentences differ from %s; got:\n%s", golden, got)
 	}
 }
-
-func TestAFailedTaskOfANeededStageIsNotDone(t *testing.T) {
-	c := newCluster(t, stage(nil))
-	first := stage(func(st *task.StageSpec) { st.Retry.Attempts = 1 })
-	second := stage(func(st *task.StageSpec) { st.Name, st.Needs = "second", []string{"main"} })
-	c.submit("s", first, second)
-	c.do(&fsm.Report{Node: "b", Ended: []task.Report{{Job: "s", Fence: c.grant("s", "b", 0)[0], Outcome: task.Outcome{End: task.EndExited, ExitCode: 1}}}})
-	got := c.asStranger().Stage(c.state.Jobs.Get("s"), 1).needed()
-	if want := "stage main (0 of 3 tasks done, 1 failed)"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

@@ -82,6 +82,11 @@ func (j *JobView) NoteWith(clause string) string {
 	return strings.Join(clauses, separator)
 }
 
+// LastingWarnings returns Warnings without AskedWarnings, for a person who looks at a job later.
+func (j *JobView) LastingWarnings() []string {
+	return slices.DeleteFunc(slices.Clone(j.Warnings), func(text string) bool { return slices.Contains(j.AskedWarnings, text) })
+}
+
 // NoteWithoutLabel returns Note without a start such as "no machine: ". The reply to a submit gives the same reason under another label.
 func (j *JobView) NoteWithoutLabel() (reason string, hasLabel bool) {
 	_, reason, hasLabel = strings.Cut(j.Note, ": ")
