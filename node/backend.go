@@ -85,9 +85,11 @@ func (m backend) Members() (out []view.Member) {
 		case !m.net.Joined():
 		case id == m.identity.NodeID:
 			e.Addresses = m.net.Gossip.Addrs()
+			e.VPNAdvice = m.vpnAdvice()
 			e.MayWorkAlone = leader == "" && m.mayWorkAlone()
 		default:
 			e.Addresses, e.Refusal = m.net.Book.Lookup(id), m.net.Refusal(id)
+			e.BehindCut = m.net.IsBehindCut(id)
 			e.Away = max(m.net.Away(id), m.outage.Away(id))
 			if m.core.Gone(id) { // a removed machine may still appear in gossip
 				e.Away = max(e.Away, time.Millisecond)

@@ -3,6 +3,7 @@ package transport
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -79,6 +80,21 @@ func (t *throttle) isBusy(now time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return now < max(t.slowUntil, t.busyUntil)
+}
+
+// Stalls reports whether an address of a member has accepted a connection, and has not finished a handshake since.
+func (d *Dialer) Stalls(id task.NodeID) bool {
+	addrs := d.currentAddrs(id)
+	if d.Tunnels != nil {
+		addrs = slices.Concat(addrs, d.Tunnels.Fallbacks(id))
+	}
+	return slices.ContainsFunc(addrs, d.throttle.isSilent)
+}
+
+func (t *throttle) isSilent(addr string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.silent[addr] != nil
 }
 
 // Crowded reports whether the cluster is large, and this node's own handshakes or timers have lately been slow.

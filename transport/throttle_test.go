@@ -173,3 +173,18 @@ func TestSilentAddressIsDialledEverMoreRarely(t *testing.T) {
 		}
 	})
 }
+
+func TestMemberStallsUntilAHandshakeSucceeds(t *testing.T) {
+	playPair(t, func(t *testing.T, p *pair) {
+		for _, slowness := range []time.Duration{0, 20 * time.Second, 0} {
+			p.slowness.Store(int64(slowness))
+			conn, err := p.dialer.Dial(transport.Urgent(t.Context()), p.server, transport.ALPNRPC)
+			if err == nil {
+				_ = conn.Close()
+			}
+			if got, want := p.dialer.Stalls(p.server), slowness > 0; got != want {
+				t.Errorf("with answers after %s, Stalls is %t, want %t (dial: %v)", slowness, got, want, err)
+			}
+		}
+	})
+}

@@ -356,3 +356,10 @@ func TestOldLeadersRefusalOfANewKeyNamesTheMachine(t *testing.T) {
 	}
 	f.ask("POST", "/v1/jobs", "name: a\nschedule: {every: 1d, missed: all, missed_max: 5}\nrun: echo\n").problem(409, "conflict", "but mini runs old.")
 }
+
+func TestCutOffMachineGetsTheAdviceAboutItsVPN(t *testing.T) {
+	c := newCluster(t)
+	c.standing = view.Standing{Silence: time.Minute}
+	c.members[0].VPNAdvice = "check that its VPN connects them"
+	c.get("/v1/jobs").problem(503, "no_leader", c.members[0].VPNAdvice)
+}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -77,4 +78,15 @@ func TestForwardedRequestsTakeAsLongAsTheyMakeProgress(t *testing.T) {
 		f.ask("POST", "/v1/jobs", hello).ok(nil)
 		f.get("/v1/jobs/hello").ok(nil)
 	})
+}
+
+func TestStatusBlamesNoFirewallForACut(t *testing.T) {
+	l := threeVoters(t)
+	l.members[2].Incoming, l.members[2].BehindCut = apitype.IncomingBlocked, true
+	var v apitype.ClusterView
+	l.get("/v1/status").ok(&v)
+	said := fmt.Sprint(v)
+	if strings.Contains(said, "ufw") || strings.Contains(said, "no incoming") {
+		t.Errorf("status blames a firewall: %s", said)
+	}
 }

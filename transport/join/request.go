@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"
 	"lanjobs/task/system/macos"
 	"lanjobs/task/text/paste"
@@ -126,8 +127,7 @@ func (m *member) connect(ctx context.Context, verify func(chain []*x509.Certific
 	}
 	hasStalled := reached && m.Clock.Awake()-began >= transport.HandshakeTimeout/2 // either end may be the first to give up
 	if hasStalled && !errors.Is(err, context.Canceled) {
-		return nil, task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %s: its port is open, but the connection stalls.", m.addr),
-			"That machine may be frozen or very busy, or the way to it drops large packets: check the MTU of a VPN, and jumbo frames.")
+		return nil, task.NewProblem(task.ErrNoLeader, fmt.Sprintf("cannot reach %s: its port is open, but the connection stalls.", m.addr), apitype.StallFix)
 	}
 	if !reached || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return nil, m.unreached(err)

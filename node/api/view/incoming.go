@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/fsm"
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/firewall"
 	"lanjobs/task/system/macos"
@@ -18,6 +19,12 @@ import (
 // blocked reports whether a machine accepted no incoming connections when it last answered.
 func (v *View) blocked(n *fsm.Node) bool {
 	return v.members[n.Info.ID].Incoming == apitype.IncomingBlocked
+}
+
+// isBehindCut reports whether a cut, and no firewall, keeps the leader from dialling a machine. A firewall would let the machine's own
+// connections out.
+func (v *View) isBehindCut(id task.NodeID) bool {
+	return v.members[id].BehindCut || slices.Contains(v.members[id].CutOffFrom, v.leader)
 }
 
 // wantsVote reports whether the users let a machine vote.
@@ -36,6 +43,10 @@ func (v *View) noteIncoming(out *apitype.NodeView, n *fsm.Node) {
 	}
 	out.Incoming = v.members[n.Info.ID].Incoming
 	if !v.blocked(n) {
+		return
+	}
+	if v.members[n.Info.ID].BehindCut {
+		out.Note = strings.TrimPrefix(out.Note+"; reached through a third machine", "; ")
 		return
 	}
 	port := transport.DefaultPort
@@ -76,9 +87,9 @@ func (v *View) blockedNotices(nodes []apitype.NodeView) (out []string) {
 	return out
 }
 
-// blockedText says why the leader cannot dial a machine. A firewall would let the machine's own connections out.
+// blockedText says why the leader cannot dial a machine.
 func (v *View) blockedText(n apitype.NodeView) string {
-	if !slices.Contains(v.members[n.ID].CutOffFrom, v.leader) {
+	if !v.isBehindCut(n.ID) {
 		return n.BlockedText()
 	}
 	return fmt.Sprintf("%[1]s and the leader %[2]s cannot reach each other: %[1]s runs jobs through a third machine, but keeps no vote. %[3]s",
@@ -101,11 +112,14 @@ func (v *View) fewVoters() string {
 	machines := v.Nodes.Members()
 	wanted := 0
 	able := 0
+	fault := "accept no incoming connections"
 	for _, n := range machines {
 		if wantsVote(n) {
 			wanted++
 			if !v.blocked(n) {
 				able++
+			} else if v.isBehindCut(n.Info.ID) {
+				fault = "cannot be called by the leader"
 			}
 		}
 	}
@@ -114,9 +128,9 @@ func (v *View) fewVoters() string {
 	case able >= 3:
 		return ""
 	case wanted == len(machines):
-		others = "accept no incoming connections"
+		others = fault
 	case able < wanted:
-		others = "accept no incoming connections, " + others
+		others = fault + ", " + others
 	}
 	return fmt.Sprintf("%d machines: 1 voter, not yet fault tolerant: that needs 3 voters, and only %d may vote (the others %s)", len(machines), able, others)
 }

@@ -56,6 +56,10 @@ type Member struct {
 	VPN       apitype.VPNUse
 	// CutOffFrom has the running members that the machine reaches only through a third one.
 	CutOffFrom []task.NodeID
+	// BehindCut is true if this member and the machine cannot dial each other, while another member dials the machine.
+	BehindCut bool
+	// VPNAdvice is set only for this member, while it has a VPN and has lost its cluster.
+	VPNAdvice string
 	// MayWorkAlone is true if the machine may vote and is no laptop. It is set only for this member, while it knows no leader.
 	MayWorkAlone bool
 }

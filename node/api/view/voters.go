@@ -28,7 +28,8 @@ func (s *Source) NoLeader() (p *task.Problem) {
 	if st.Starting {
 		return StillStarting()
 	}
-	e, now := voters(s.Members(), s.Self, st.Silence), s.Clock.Wall()
+	members := s.Members()
+	e, now := voters(members, s.Self, st.Silence), s.Clock.Wall()
 	s.Ledger.Read(func(state *fsm.State) {
 		knowsLeader := st.Leads || st.Leader != "" && st.Leader != s.Self
 		if !e.waits() && knowsLeader {
@@ -39,6 +40,11 @@ func (s *Source) NoLeader() (p *task.Problem) {
 		state.Leases.Each(func(l *fsm.Lease) { longest = max(longest, l.Due.Sub(state.Clock)) })
 		p = task.NewProblem(task.ErrNoLeader, e.sentence(state)+".", cmp.Or(e.wakeAdvice(state, now), e.advice(state, longest)))
 	})
+	for _, m := range members {
+		if m.VPNAdvice != "" {
+			p.Hint += " · " + m.VPNAdvice
+		}
+	}
 	return p
 }
 

@@ -84,6 +84,23 @@ func Apart(d time.Duration) string {
 // sameRouter ends the advice about a blocked port. No test can tell a firewall from a router.
 const sameRouter = " · Behind a second router or on a guest network, connect it to the same router as the others"
 
+// isStalled reports whether a test of the peer has failed although its port is open.
+func (p Peer) isStalled() bool {
+	hasFailed := p.Err != nil && !p.Late || p.Blocked
+	return p.Stalls && hasFailed && p.wasReachable()
+}
+
+// wasReachable reports whether the peer was tested, and is neither asleep nor missing.
+func (p Peer) wasReachable() bool { return !p.Asleep && !p.Untested && !p.isSilent() }
+
+// isCutOffFrom reports whether neither this machine nor a peer can call the other, while a third one can call this machine. A firewall
+// on the peer would let its own calls out, and one on this machine would stop the third too.
+func (n *Node) isCutOffFrom(p Peer) bool {
+	failsBothWays := p.CutOff || p.Blocked && p.Detour
+	isCalled := slices.ContainsFunc(n.Peers, func(other Peer) bool { return other.Reached > 0 })
+	return failsBothWays && p.Reached == 0 && isCalled && p.wasReachable()
+}
+
 // ports checks whether the cluster port is reached in both directions, by TCP and UDP.
 func ports(f *Facts) apitype.Finding {
 	n := f.Node
@@ -94,9 +111,22 @@ func ports(f *Facts) apitype.Finding {
 		return bad("this machine is not connected to a network", checkOwnNetwork)
 	}
 	var tcp, blocked, udp, late, sought, fixes, fine, tcpOnly []string
+	var stalled, cutOff []string
+	stallFix := apitype.StallFix
 	here := firewall.Advice(n.Name, f.OS, n.Port)
 	for _, p := range n.Peers {
 		there := openPort(f, p)
+		if p.isStalled() {
+			stalled = append(stalled, p.Name)
+			if p.OS == "darwin" { // the firewall of macOS accepts connections for the programs that it blocks
+				stallFix += " · " + there
+			}
+			continue
+		}
+		if n.isCutOffFrom(p) {
+			cutOff = append(cutOff, p.Name)
+			continue
+		}
 		if p.Blocked {
 			blocked, fixes = append(blocked, p.Name), append(fixes, there)
 		}
@@ -142,9 +172,14 @@ func ports(f *Facts) apitype.Finding {
 	switch {
 	case len(tcp) > 0:
 		return bad(withCalls(firstFew(tcp, "; ")), "If lanjobs runs on both, open the port. "+fix+orMacs)
+	case len(stalled) > 0:
+		return bad(withCalls("connections to "+roster.Names(stalled)+" stall, although the port is open"), stallFix)
 	case len(blocked) > 0:
 		text := "a firewall or NAT blocks incoming connections to " + roster.AndList(distinct(blocked)) + "; such a machine runs jobs, but " + blockedVote(n, blocked)
 		return warn(withCalls(text), fix+sameRouter+orMacs)
+	case len(cutOff) > 0:
+		text := "there is no direct connection between this machine and " + roster.Names(cutOff) + ", in either direction"
+		return warn(withCalls(text), apitype.CutFix+orMacs)
 	case len(udp) > 0:
 		text := fmt.Sprintf("%d/udp is blocked %s; the cluster still works over TCP, but changes are noticed later", n.Port, firstFew(udp, ", "))
 		return warn(withCalls(text), fix+orMacs)
@@ -320,7 +355,13 @@ func quorum(f *Facts) apitype.Finding {
 		return bad(text+", but there is no leader", "If this continues, run "+paste.Command("lanjobs doctor")+" on each voter")
 	case n.LeaderFailed && blockedLeader >= 0:
 		p := n.Peers[blockedLeader]
-		return bad("the leader "+p.Name+" accepts no new connection: nothing can be changed from this machine", "Open its port. "+openPort(f, p))
+		fix := "Open its port. " + openPort(f, p)
+		if p.isStalled() {
+			fix = apitype.StallFix
+		} else if n.isCutOffFrom(p) {
+			fix = apitype.CutFix
+		}
+		return bad("the leader "+p.Name+" accepts no new connection: nothing can be changed from this machine", fix)
 	case n.Dependency != "":
 		return warn(text+", but "+n.Dependency, apitype.CutFix)
 	case len(behind) > 0:

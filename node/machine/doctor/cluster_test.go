@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -63,5 +64,33 @@ func TestQuorumNamesTheMachineInTheMiddle(t *testing.T) {
 	f.Node.Dependency = apitype.NodeView{Name: "nas", Connects: []string{"mini-1", "pc-win"}}.ConnectsText()
 	if got := quorum(f); got.Level != apitype.LevelWarn || !strings.Contains(got.Text, "depends on nas") {
 		t.Errorf("got %+v, want a warning that names nas", got)
+	}
+}
+
+func TestPortsTellAFirewallFromOtherFaults(t *testing.T) {
+	const firewall, cut, stall = "ufw allow", "client isolation", "large packets"
+	apart := Peer{Name: "nas", Blocked: true, Probed: true, Detour: true}
+	open := well().Node.Peers[1]
+	failsToCall := Peer{Name: "pc-win", Probed: true, Detour: true}
+	for story, c := range map[string]struct {
+		peers []Peer
+		want  string
+	}{
+		"neither can call the other":     {[]Peer{apart, open}, cut},
+		"the cut is known":               {[]Peer{{Name: "nas", Blocked: true, CutOff: true}, open}, cut},
+		"only the peer can call":         {[]Peer{{Name: "nas", Blocked: true, Probed: true, Reached: 1}, open}, firewall},
+		"nobody can call this machine":   {[]Peer{apart, failsToCall}, firewall},
+		"new connections stall":          {[]Peer{{Name: "nas", Blocked: true, Stalls: true}, open}, stall},
+		"only small packets get through": {[]Peer{{Name: "nas", Err: errors.New("timeout"), Stalls: true, Sent: 3, Got: 3}, open}, stall},
+	} {
+		f := well()
+		f.Node.Peers = c.peers
+		fix := ports(f).Fix
+		for _, advice := range []string{firewall, cut, stall} {
+			if strings.Contains(fix, advice) != (advice == c.want) {
+				t.Errorf("%s: got %q, want only advice with %q", story, fix, c.want)
+				break
+			}
+		}
 	}
 }

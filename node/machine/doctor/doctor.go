@@ -144,6 +144,8 @@ type Peer struct {
 	Port       int  // the peer's cluster port, if it is known
 	Blocked    bool // the peer accepts no incoming connections, and is reached by a detour
 	Detour     bool // the peer has reached this machine by a detour
+	CutOff     bool // neither machine has had a direct connection to the other for a while
+	Stalls     bool // its port has accepted a connection, but the handshake has not ended
 	ThroughVPN bool // one of the two machines has left the LAN
 	// RoundTrip is the median time of some calls on an open connection, or 0 if it was not measured.
 	RoundTrip time.Duration

@@ -68,5 +68,13 @@ func (n *Network) CutOffFrom(id task.NodeID) (others []task.NodeID) {
 	return others
 }
 
+// IsBehindCut reports whether this node and a member cannot dial each other, while another member dials that one. So it has no firewall.
+func (n *Network) IsBehindCut(id task.NodeID) bool {
+	if !n.Joined() || !n.relay.Apart(n.cfg.Self.NodeID, id) {
+		return false
+	}
+	return slices.ContainsFunc(n.Others(), func(other task.NodeID) bool { return n.relay.Dials(other, id) })
+}
+
 // Dials reports whether one member is known to reach the port of another.
 func (n *Network) Dials(from, to task.NodeID) bool { return n.Joined() && n.relay.Dials(from, to) }

@@ -102,6 +102,8 @@ func (t *Tester) checkPeer(ctx context.Context, id task.NodeID, peer doctor.Peer
 	if hasFailed { // only an answer by UDP would show that the fault is in the way to its TCP port
 		peer.Sent, peer.Got = t.Net.Gossip.Echo(ctx, id, fewEchoes)
 	}
+	peer.Stalls = t.Net.Dialer.Stalls(id)
+	peer.CutOff = slices.Contains(t.Net.CutOffFrom(t.Self), id)
 	peer.Away = t.Net.Away(id)
 	// The ledger's word is for a member whose announcement this node has missed. It is out of date if that member answers or is heard.
 	isQuiet := peer.Away > 0 && (peer.Err != nil || peer.Untested)
