@@ -31,3 +31,12 @@ func (r *Relay) Apart(a, b task.NodeID) bool {
 	bothReport := toA.report.reach != nil && toB.report.reach != nil
 	return bothReport && !toA.report.relaysTo(b) && !toB.report.relaysTo(a)
 }
+
+// MayBeApart reports whether this node cannot dial a member, and has no proof that the member can dial it. While both control connections
+// are open, they may be older than a cut.
+func (r *Relay) MayBeApart(id task.NodeID) bool { return r.routes.get(id).mayBeApart() }
+
+func (r route) mayBeApart() bool {
+	isOneWay := r.in != nil && r.out == nil
+	return r.port == Blocked && !isOneWay
+}

@@ -68,9 +68,9 @@ func (n *Network) CutOffFrom(id task.NodeID) (others []task.NodeID) {
 	return others
 }
 
-// IsBehindCut reports whether this node and a member cannot dial each other, while another member dials that one. So it has no firewall.
+// IsBehindCut reports whether this node and a member seem unable to dial each other, while another member dials that one. So it has no firewall.
 func (n *Network) IsBehindCut(id task.NodeID) bool {
-	if !n.Joined() || !n.relay.Apart(n.cfg.Self.NodeID, id) {
+	if !n.Joined() || !n.relay.MayBeApart(id) {
 		return false
 	}
 	return slices.ContainsFunc(n.Others(), func(other task.NodeID) bool { return n.relay.Dials(other, id) })
