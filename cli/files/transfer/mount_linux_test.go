@@ -18,11 +18,13 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"
+	"lanjobs/task/system/systemtest/tier"
 	"lanjobs/transport"
 	"lanjobs/transport/apitest"
 )
 
 func TestNoResultLandsBeneathItsShare(t *testing.T) {
+	tier.Medium(t) // a mount needs root
 	point := t.TempDir()
 	mount := func() error { return syscall.Mount("none", point, "tmpfs", 0, "") }
 	unmount := func() error { return syscall.Unmount(point, syscall.MNT_DETACH) }
