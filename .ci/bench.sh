@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the table of ratios and the rows of cli/tests/bench/README.md, then the figures of the ledger and the plan alone: a job of 1,000,000 shards,
+# Prints the table of ratios and the figures of a cluster of three, then the figures of the ledger and the plan alone: a job of 1,000,000 shards,
 # 100,000 jobs in a queue, placing on 10 machines (ns per decision must not grow with what is stored), 10,000 schedules.
 # LANJOBS_BENCH selects some parts of the first table, and nothing else: idle, jobs, bulk, shards, leaders, lists, skew.
 # The part quiet is a table of its own, and needs root and a quarter of an hour. LANJOBS_BENCH_BEFORE names a program to compare with.
@@ -24,7 +24,7 @@ go test ./fsm -run '^$' -bench Million -benchtime 1x | awk '
 		printf "| %s | " format " | " format " |\n", what, got["waiting", unit] / divisor, got["done", unit] / divisor
 	}
 	END {
-		print "\nFor cli/tests/bench/README.md, a job with 1,000,000 shards:"
+		print "\nA job with 1,000,000 shards:"
 		row("memory for each shard", "B/shard", 1, "%.1f bytes")
 		row("pause while a snapshot is taken", "µs-pause", 1000, "%.2f ms")
 		row("reading it after a restart", "ms-restart", 1000, "%.2f s")

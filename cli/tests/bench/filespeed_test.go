@@ -62,7 +62,7 @@ type rival struct {
 	took time.Duration
 }
 
-// compare prints a row of README.md.
+// compare prints a row of the table.
 func compare(what string, ours time.Duration, rivals ...rival) {
 	var beside []string
 	for _, r := range rivals {

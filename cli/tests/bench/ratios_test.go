@@ -17,7 +17,7 @@ import (
 )
 
 // TestRatios prints two tables for `make bench`: the speed of lanjobs beside reference loops on the same disk, and the rows of
-// README.md. It fails only if something cannot be measured, never because of a number. LANJOBS_BENCH selects parts by name.
+// absolute figures. It fails only if something cannot be measured, never because of a number. LANJOBS_BENCH selects parts by name.
 func TestRatios(t *testing.T) {
 	if !isolated(t) {
 		return
@@ -108,7 +108,7 @@ func TestRatios(t *testing.T) {
 	fmt.Printf("\n`make bench` on %s:\n\n| what | measured |\n|---|---|\n%s\n", machine(), strings.Join(page, ""))
 }
 
-// pageRows are table rows in the words and units of README.md.
+// pageRows are table rows with absolute figures.
 type pageRows []string
 
 func (p *pageRows) add(what, format string, values ...any) {
