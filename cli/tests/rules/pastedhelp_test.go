@@ -21,7 +21,7 @@ var unixExamples = []string{
 	"crontab -l | ",
 	"echo 'anna ALL=", // a rule for sudo
 	"make dist",
-	"make -j20 ", // its Makefile is written for sh
+	"make -s -j20", // its Makefiles are written for sh
 
 	// Their sentences name bash and zsh.
 	"ssh nas ",
