@@ -105,7 +105,7 @@ func (l *Logs) outputError(ctx context.Context) *exit.Error {
 	if others := slices.Compact(task.Map(all, func(r apitype.OutputRecord) string { return r.Name() }))[1:]; len(others) > 0 {
 		detail += fmt.Sprintf(" The output of %s is affected too.", SomeOf(others[:min(len(others), namesShown)], len(others)))
 	}
-	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: l.cure(first.Cause)}
+	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: l.cure(&first)}
 }
 
 // explain says what is wrong.
@@ -132,9 +132,13 @@ func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) string {
 }
 
 // cure says how to get the right output. It returns "" if the only way is to run the same job again.
-func (l *Logs) cure(cause apitype.OutputCause) string {
+func (l *Logs) cure(r *apitype.OutputRecord) string {
 	step := PrintInOrder(l.job)
-	switch cause {
+	switch r.Cause {
+	case causeNoSuccess:
+		if r.State == task.ShardFailed.String() {
+			return report.Typing(report.TryAgain, paste.Command("lanjobs retry %s", l.job)).String()
+		}
 	case causeRetried, causeRepeated:
 		return step.String()
 	case apitype.CauseDropped:

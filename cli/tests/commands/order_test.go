@@ -286,6 +286,7 @@ func TestKeepOrderPrintsTheLastAttemptOfADeadShard(t *testing.T) {
 		}
 		b.expect(exit.Bad, "logs", "-k", "count")
 		b.wants("stderr", b.err.String(), "main/2 is incomplete: the task has not succeeded")
+		b.wants("stderr", b.err.String(), "try again: lanjobs retry j")
 	})
 }
 
