@@ -68,7 +68,7 @@ func (p *play) keys() string {
 	return fmt.Sprintf("--set timeout=1h --set retry.attempts=%d --set retry.initial=100ms --set lease.ttl=%s", attempts, lease)
 }
 
-// run plays the cell. The first action finds one task done and delivered, three that run, and others that wait.
+// run plays the cell. The first action finds a task done on each machine, three that run, and others that wait.
 func (p *play) run() {
 	if p.kind.setup != "" {
 		p.must(p.kind.setup)
@@ -82,6 +82,7 @@ func (p *play) run() {
 		hasResult := len(p.inFolder())+len(p.waiter.inTable()) > 0
 		return len(p.blocked()) == parallelism && (hasResult || p.kind.atEnd)
 	})
+	p.finishTaskOnOtherMachine()
 	for _, a := range p.actions {
 		p.settle()
 		item := a.trouble(p)
@@ -96,6 +97,15 @@ func (p *play) run() {
 	p.end()
 	p.judge(p.startAgain())
 	p.judgeRepeats()
+}
+
+// finishTaskOnOtherMachine gives a success to the machine that has not run the first item. A machine that has only failed is held back
+// after three failures, whereas the actions need a task on each machine.
+func (p *play) finishTaskOnOtherMachine() {
+	first := p.attemptsAt(p.items[0])[0]
+	blocked := p.blocked()
+	other := blocked[slices.IndexFunc(blocked, func(a attempt) bool { return a.node != first.node })]
+	p.orderRestOfBatch(other.item)
 }
 
 // reactionTime is longer than the waiting command needs to look at its job again.
@@ -138,7 +148,9 @@ func (p *play) end() {
 	p.order(succeed, filter(p.items, func(item string) bool { return p.orders[item] == block })...)
 	p.finish(p.waiter)
 	p.awaitEnd()
-	if p.waiter.exitCode() == 0 || p.listJobs()[0].State.Successful() {
+	// After an update, --sync adds a job that may succeed although the troubled one has failed.
+	troubled := read[apitype.JobView](p, p.home, "jobs/"+string(p.job))
+	if p.waiter.exitCode() == 0 || troubled.State.Successful() {
 		p.judge(p.waiter)
 	}
 }

@@ -16,12 +16,20 @@ import (
 )
 
 // maxHints is how many hints a user follows: to replace a file, to retry a task, and to fetch the results.
+// The command that comes back to the job after a Ctrl-C does not count.
 const maxHints = 3
+
+// interrupted is the exit code after a Ctrl-C.
+const interrupted = 130
 
 // judge checks the laws 1 and 2. It waits for a command, and then follows the hints until the results are delivered.
 func (p *play) judge(c *command) {
 	p.T.Helper()
 	var steps []string
+	limit := maxHints
+	if p.finish(c).exitCode() == interrupted {
+		limit++
+	}
 	for {
 		p.finish(c)
 		steps = append(steps, fmt.Sprintf("lanjobs %s (exit code %d)", c.line, c.exitCode()))
@@ -34,7 +42,7 @@ func (p *play) judge(c *command) {
 		if delivers && (c.exitCode() == 0 || isRightToFail) {
 			return
 		}
-		if len(steps) > maxHints {
+		if len(steps) > limit {
 			p.T.Fatalf("law 2: these commands do not lead to a delivery:\n%s", strings.Join(slices.Concat(steps, flaws), "\n"))
 		}
 		if strings.HasPrefix(c.line, "retry ") {

@@ -61,7 +61,7 @@ func newPlay(ctx context.Context, t *testing.T, program string, c cell) *play {
 	p := &play{Lab: harness.NewLabFor(t, program), cell: c, ctx: ctx, timeout: time.Hour,
 		orders: map[string]order{}, touched: map[string]bool{}, repeated: map[string]bool{}, damaged: map[string]bool{}}
 	t.Cleanup(p.logCommands)
-	tasks := 5 + 3*len(c.actions) // an action lets up to three tasks finish
+	tasks := 6 + 3*len(c.actions) // an action lets up to three tasks finish
 	for i := range tasks * max(c.kind.batchSize, 1) {
 		p.items = append(p.items, fmt.Sprintf("item%02d", i))
 	}
