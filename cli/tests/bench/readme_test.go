@@ -63,7 +63,7 @@ func videoRow(t *testing.T, scale float64) string {
 		direct = append(direct, ffmpeg)
 		ours = append(ours, lanjobs)
 	})
-	return fmt.Sprintf("| one video of %s s on two equal machines | %.0f s | ffmpeg on one: %.0f s |", length, median(ours).Seconds(), median(direct).Seconds())
+	return fmt.Sprintf("| one 720p video of %s s, on two machines with one CPU core each | %.0f s | ffmpeg on one: %.0f s |", length, median(ours).Seconds(), median(direct).Seconds())
 }
 
 func firstJobRow(t *testing.T, scale float64) string {
@@ -77,19 +77,26 @@ func firstJobRow(t *testing.T, scale float64) string {
 		items:        []int{1, 2, 1, 7, 1, 2, 1, 3, 1, 2, 6, 8},
 		stepsPerUnit: scale * awkStepsPerSecond(t),
 	}
-	var alone, parallel, ours []time.Duration
+	var alone, parallel, withoutSlowest, ours []time.Duration
 	inRounds(t, "first-job", func(t *testing.T, round int) {
 		shuffled := job.shuffled(uint64(round))
-		fastest, peer := shuffled.timeWithoutLanjobs(t)
+		peers := shuffled.timeWithoutLanjobs(t)
 		lanjobs, shares := shuffled.timeAsFirstJob(t)
-		fmt.Printf("first job, round %d, items %v: lanjobs %.1f s (%s), GNU parallel %.1f s, alone %.1f s\n",
-			round, shuffled.items, lanjobs.Seconds(), shares, peer.Seconds(), fastest.Seconds())
-		alone = append(alone, fastest)
-		parallel = append(parallel, peer)
+		fmt.Printf("first job, round %d, items %v: lanjobs %.1f s (%s), GNU parallel %.1f s, without the slowest machine %.1f s, alone %.1f s\n",
+			round, shuffled.items, lanjobs.Seconds(), shares, peers.parallel.Seconds(), peers.withoutSlowest.Seconds(), peers.alone.Seconds())
+		alone = append(alone, peers.alone)
+		parallel = append(parallel, peers.parallel)
+		withoutSlowest = append(withoutSlowest, peers.withoutSlowest)
 		ours = append(ours, lanjobs)
 	})
-	return fmt.Sprintf("| %d files on three unequal machines, as the first job of a new cluster | %.0f s | GNU parallel: %.0f s; the fastest machine alone: %.0f s |",
-		len(job.items), median(ours).Seconds(), median(parallel).Seconds(), median(alone).Seconds())
+	work := fmt.Sprintf("%d files on three unequal machines, as the first job of a new cluster", len(job.items))
+	return fmt.Sprintf("| %s | %s | GNU parallel: %s, or %s without the slowest machine; the fastest machine alone: %.0f s |",
+		work, medianAndRange(ours), medianAndRange(parallel), medianAndRange(withoutSlowest), median(alone).Seconds())
+}
+
+// medianAndRange is for times that depend on the order of the files.
+func medianAndRange(times []time.Duration) string {
+	return fmt.Sprintf("%.0f s (%.0f to %.0f)", median(times).Seconds(), slices.Min(times).Seconds(), slices.Max(times).Seconds())
 }
 
 func shortTasksRow(b *bench, scale float64) string {
@@ -104,13 +111,13 @@ func shortTasksRow(b *bench, scale float64) string {
 	c.measureRates(tools, compareRounds, commands)
 	fmt.Printf("%d short tasks: lanjobs %v, xargs %v\n", commands, ours.rounds, xargs.rounds)
 	rate := func(x *tool) float64 { return float64(commands) / median(x.rounds).Seconds() }
-	return fmt.Sprintf("| very short tasks on one machine | %.0f a second | `xargs`: %.0f a second |", rate(ours), rate(xargs))
+	return fmt.Sprintf("| very short tasks (`true`), on one machine with 2 slots | %.0f a second | `xargs`: %.0f a second |", rate(ours), rate(xargs))
 }
 
 // computingJob is a list of files for machines that differ by CPU quotas. Unlike in a scene, the tasks compute, so a CPU test can see
 // which machine is fast.
 type computingJob struct {
-	computers    []computer // the first is the fastest
+	computers    []computer // from the fastest to the slowest
 	items        []int      // the units of work of each file; its size is in proportion
 	stepsPerUnit float64
 }
@@ -148,9 +155,15 @@ func (j computingJob) takeResults(t *testing.T, dir string) {
 	}
 }
 
-// timeWithoutLanjobs times a loop on the fastest machine, and GNU parallel on all. A login only enters the control group of its machine,
-// so GNU parallel pays neither for ssh nor for sending files.
-func (j computingJob) timeWithoutLanjobs(t *testing.T) (alone, parallel time.Duration) {
+// peerTimes are the times of a job without lanjobs.
+type peerTimes struct {
+	alone          time.Duration // a loop on the fastest machine
+	parallel       time.Duration // GNU parallel on all machines
+	withoutSlowest time.Duration // GNU parallel for a user who leaves the slowest machine out
+}
+
+// timeWithoutLanjobs uses logins that only enter the control group of their machine, so GNU parallel pays neither for ssh nor for sending files.
+func (j computingJob) timeWithoutLanjobs(t *testing.T) peerTimes {
 	dir := t.TempDir()
 	j.writeFiles(t, dir)
 	var logins []string
@@ -161,11 +174,19 @@ func (j computingJob) timeWithoutLanjobs(t *testing.T) (alone, parallel time.Dur
 	const login = `echo $$ >"$1.procs" || exit; shift; [ "$1" != -- ] || shift; exec sh -c "$*"`
 	timeScript(t, dir, "echo "+harness.ShellQuote(login)+" >login")
 
-	alone = timeScript(t, dir, "sh login "+j.computers[0].name+` 'for item in in/*; do sh -e work $item ${item#in/}.done; done'`)
-	j.takeResults(t, dir)
-	parallel = timeScript(t, dir, "HOME=$PWD parallel -S '"+strings.Join(logins, ",")+"' sh -e work {} {/}.done ::: in/*")
-	j.takeResults(t, dir)
-	return alone, parallel
+	timeJob := func(script string) time.Duration {
+		took := timeScript(t, dir, script)
+		j.takeResults(t, dir)
+		return took
+	}
+	parallelOn := func(logins []string) string {
+		return "HOME=$PWD parallel -S '" + strings.Join(logins, ",") + "' sh -e work {} {/}.done ::: in/*"
+	}
+	return peerTimes{
+		alone:          timeJob("sh login " + j.computers[0].name + ` 'for item in in/*; do sh -e work $item ${item#in/}.done; done'`),
+		parallel:       timeJob(parallelOn(logins)),
+		withoutSlowest: timeJob(parallelOn(logins[:len(logins)-1])),
+	}
 }
 
 // timeAsFirstJob times the job on a new cluster, and says where its tasks have run.
