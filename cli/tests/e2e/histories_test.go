@@ -68,8 +68,10 @@ func TestProcRestoredVoter(t *testing.T) {
 			l.Must(winner, append(strings.Fields(cure[2]), "--yes", "--cluster", "home")...)
 			says(l, loser, time.Minute, "kept as a backup")
 			l.WaitFor(time.Minute, "both machines work", func() bool { v := l.Status(loser); return v.Health == "healthy" && l.Ready(v) == 2 })
-			if got := schedulesOn(l, loser); got != want.schedules || survey(l, loser).Generation != 2 {
-				t.Errorf("generation %d has the schedules %q", survey(l, loser).Generation, got)
+			// A machine works as soon as it has registered. Its own copy of the ledger can arrive a moment later.
+			l.WaitFor(time.Minute, "the loser has the new ledger", func() bool { return survey(l, loser).Generation == 2 })
+			if got := schedulesOn(l, loser); got != want.schedules {
+				t.Errorf("generation 2 has the schedules %q", got)
 			}
 			thief.want(4, "it was removed", "", "status")
 			trusted.want(0, "home", "", "status")
