@@ -336,8 +336,18 @@ func (p *play) retry(item, flags string) {
 	if p.kind.inPlace {
 		line += " --force"
 	}
+	wasMadeAgain := p.kind.isSync() && p.lastAttemptSucceeded(item) // a repeated --sync has run the item in a second job
+	c := p.finish(p.start(line))
+	if wasMadeAgain && strings.Contains(c.stderr(), "nothing to retry") {
+		return
+	}
 	// A refusal must not pass for a failed job. Only a job of --sync that has a part of the rows may refuse, and name the way.
-	p.judge(p.mustSay(p.finish(p.start(line)), "runs again|is updated|Repeat your line instead"))
+	p.judge(p.mustSay(c, "runs again|is updated|Repeat your line instead"))
+}
+
+func (p *play) lastAttemptSucceeded(item string) bool {
+	attempts := p.attemptsAt(item)
+	return len(attempts) > 0 && attempts[len(attempts)-1].result != nil
 }
 
 // retryJob resumes a cancelled job. A run of --sync may have done its items in another job meanwhile, and the retry then repeats them.
