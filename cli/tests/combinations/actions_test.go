@@ -336,7 +336,8 @@ func (p *play) retry(item, flags string) {
 	if p.kind.inPlace {
 		line += " --force"
 	}
-	wasMadeAgain := p.kind.isSync() && p.lastAttemptSucceeded(item) // a repeated --sync has run the item in a second job
+	isRerun := strings.Contains(flags, "--all")
+	wasMadeAgain := !isRerun && p.kind.isSync() && p.lastAttemptSucceeded(item) // a repeated --sync has run the item in a second job
 	c := p.finish(p.start(line))
 	if wasMadeAgain && strings.Contains(c.stderr(), "nothing to retry") {
 		return
