@@ -21,6 +21,7 @@ type Sleeping struct {
 	// The following fields are those of sleepers.Messenger.
 	Addresses func() []netip.AddrPort
 	Tunnels   func() []netip.AddrPort
+	Connected func() []task.NodeID
 	HangUp    func()
 	Save      func(sleepers.Saved) error
 	// WakeFully ends a dark wake of this machine, and does nothing at other times. It may be nil.
@@ -38,7 +39,7 @@ func (c *Core) newMessenger() *sleepers.Messenger {
 	p := &c.parts
 	return &sleepers.Messenger{
 		Table: p.Sleeping.Table, Caller: p.Caller,
-		Answering: p.Answering, Contacts: p.Contacts, Informed: p.Informed, Sleepy: c.sleepy,
+		Answering: p.Answering, Contacts: p.Contacts, Informed: p.Informed, Connected: p.Sleeping.Connected, Sleepy: c.sleepy,
 		HasLeader: func() bool { return c.knownLeader() != "" },
 		Addresses: p.Sleeping.Addresses, Tunnels: p.Sleeping.Tunnels, HangUp: p.Sleeping.HangUp, Save: p.Sleeping.Save, MayBeWoken: p.Wake != nil,
 	}

@@ -127,6 +127,13 @@ func TestSleeperIsFoundAgain(t *testing.T) {
 			time.Sleep(longAbsence)
 			mini.restart()
 		}},
+		{name: "a new firewall cuts off a member that stays awake, until that drops its own", noBroadcasts: true, limit: togetherWithin, play: func(h *home, leader *resident) {
+			members := h.joinAll(leader, 2, strict)
+			h.settle()
+			leader.setFirewall(memnet.WindowsFirewall)
+			time.Sleep(403 * time.Second) // the pause between the leader's tries has reached minutes
+			members[0].setFirewall(memnet.NoFirewall)
+		}},
 		{name: "a worker starts after its leader's sleep, without broadcasts", noBroadcasts: true, limit: togetherWithin, play: func(h *home, leader *resident) {
 			worker := h.joinAll(leader, 1, setup{worker: true})[0]
 			h.settle()

@@ -94,6 +94,11 @@ func (r *Relay) Port(id task.NodeID) Port {
 // HasDetour reports whether a detour to a member is known.
 func (r *Relay) HasDetour(id task.NodeID) bool { return len(r.detours(id)) > 0 }
 
+// Connected returns the members whose control connection to this node is open. Each has given a sign of life within silenceLimit.
+func (r *Relay) Connected() []task.NodeID {
+	return r.routes.where(func(from route) bool { return from.in != nil })
+}
+
 // SendDatagram sends a datagram on the control connections if the member needs a detour and there is one, and reports whether it did.
 func (r *Relay) SendDatagram(id task.NodeID, data []byte) bool {
 	if !r.Port(id).NeedsDetour() {

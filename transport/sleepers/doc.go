@@ -32,4 +32,5 @@
 //	nobody reports a new firewall        a member that this node cannot dial may be the only one to run into it; the last resort ends the wait
 //	a node restarts                      it reads the table from its disk, and dials each sleeper once
 //	a member vanishes without a word     if it can call and this node has a leader, it is tried ever more rarely
+//	it still keeps a connection alive    it is awake and has not called, so it is dialled twice a minute
 package sleepers

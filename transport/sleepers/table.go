@@ -72,6 +72,8 @@ type member struct {
 	tries   tries
 	isMet   bool // followGossip has looked at it
 	isBack  bool // gossip has lost it during its last known sleep, and finds it again
+	// isConnected means that it keeps a connection to this node alive. That outlasts a new firewall, which stops its calls.
+	isConnected bool
 
 	way        Way
 	expectedBy []task.NodeID // the other members that have said that it will dial them

@@ -49,7 +49,16 @@ func (t *Table) mustSeek(m *member) bool {
 	if m.asleep() {
 		return m.isBack || !t.isExpected(m) // if it is back, the call should have come
 	}
-	return m.contact.vanished && !(t.place.hasLeader && t.isExpected(m))
+	willCall := t.place.hasLeader && t.isExpected(m) && !m.isConnected // if it is awake, the call should have come
+	return m.contact.vanished && !willCall
+}
+
+// noteConnected records which members keep a connection to this node alive. The caller holds mu.
+func (t *Table) noteConnected(connected []task.NodeID) {
+	isConnected := setOf(connected)
+	for id, m := range t.members {
+		m.isConnected = isConnected[id]
+	}
 }
 
 // reviewSought updates whom this node seeks. informed are the members that may expect their calls. The caller holds mu.

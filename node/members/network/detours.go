@@ -45,3 +45,11 @@ func (n *Network) NeedsDetour(id task.NodeID) bool {
 
 // HasDetour reports whether a member could be reached if its port were blocked. That is false for older versions.
 func (n *Network) HasDetour(id task.NodeID) bool { return n.Joined() && n.relay.HasDetour(id) }
+
+// Connected returns the members that keep a control connection to this node open.
+func (n *Network) Connected() []task.NodeID {
+	if !n.Joined() {
+		return nil
+	}
+	return n.relay.Connected()
+}
