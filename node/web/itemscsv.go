@@ -163,6 +163,9 @@ func (t *tableRows) add(s *apitype.ShardItems, item apitype.ItemView, line itemt
 		files = slices.Concat(files, s.BatchResults)
 		row.Note = wording.JoinFacts(batchNote(s), wholeNote(&s.ShardView))
 		row.Line = line
+		if line.IsLost && s.State == task.ShardSucceeded.String() {
+			t.Lost.Add(s.Stage, s.Shard)
+		}
 		row.Outputs = s.Outputs
 		row.IsShared = sharesOutput(s)
 		if n := len(s.History); n > 0 {

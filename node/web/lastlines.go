@@ -116,7 +116,8 @@ func (r *ItemReader) readEnded(ctx context.Context, job task.JobID, name string,
 		q.Shards = append(q.Shards, task.Range{First: w.shard.Shard, Last: w.shard.Shard})
 	}
 	q.Shards = joinNeighbours(task.MergeRanges(q.Shards))
-	var output, flaw string // of the attempt whose records are arriving
+	var output, flaw string       // of the attempt whose records are arriving
+	var cause apitype.OutputCause // of the flaw
 	pages := &stream.Client{Get: r.Get, Clock: r.Clock, Job: job, Query: q}
 	err := pages.Read(ctx, func(page *apitype.OutputPage) error {
 		for i := range page.Records {
@@ -125,12 +126,14 @@ func (r *ItemReader) readEnded(ctx context.Context, job task.JobID, name string,
 				output, flaw = clip.LastBytes(output+string(record.Data), itemtable.TailBytes), ""
 			case apitype.OutputGap:
 				flaw = incomplete(record)
+				cause = record.Cause
 				if record.Cause == apitype.CauseDropped {
 					output = ""
 				}
 			case apitype.OutputAttemptEnd:
 				if w, isWanted := open[record.Fence]; isWanted {
 					w.set(output, flaw)
+					w.line.IsLost = flaw != "" && cause.IsLoss()
 					delete(open, record.Fence)
 				}
 				output, flaw = "", ""

@@ -82,9 +82,16 @@ func WriteTable(c *command.Call, out io.Writer, table *itemtable.Table) error {
 }
 
 // Incomplete returns an error if a table lacks values that its tasks have given.
-func Incomplete(table *itemtable.Table) error {
+func Incomplete(table *itemtable.Table) error { return IncompleteOf("", table) }
+
+// IncompleteOf is Incomplete for the table of a stored job. It suggests a retry of the tasks whose output is lost.
+func IncompleteOf(job task.JobID, table *itemtable.Table) error {
 	if !table.LacksValues() {
 		return nil
 	}
-	return &exit.Error{Code: exit.Bad, Detail: "the table is incomplete. Its column note says what each row lacks."}
+	fault := &exit.Error{Code: exit.Bad, Detail: "the table is incomplete. Its column note says what each row lacks."}
+	if lost := table.Lost; job != "" && len(lost.Shards) > 0 {
+		fault.Hint = follow.RemakeOutput(job, lost.Stage, lost.Shards).String()
+	}
+	return fault
 }

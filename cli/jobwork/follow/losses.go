@@ -41,9 +41,10 @@ func (l *losses) add(r *apitype.OutputRecord) { l.found = append(l.found, *r) }
 // addGaps adds the gaps of the attempt that counts for a shard.
 func (l *losses) addGaps(t *trace, end *apitype.OutputRecord) {
 	ran := t.printed || end.State == task.ShardSucceeded.String()
-	for i, gap := range t.gaps {
+	for _, gap := range t.gaps {
 		if ran || gap.Cause != apitype.CauseNoLog { // an attempt that never started has no log
-			l.add(&t.gaps[i])
+			gap.State = end.State
+			l.add(&gap)
 		}
 	}
 }
@@ -150,7 +151,30 @@ func (l *Logs) cure(r *apitype.OutputRecord) string {
 			return "When the machine answers again, " + step.String()
 		}
 	}
+	if l.Query.InOrder && !l.Data && isLostResult(r) {
+		return RemakeOutput(l.job, r.Stage, l.losses.lostIn(r.Stage)).String()
+	}
 	return ""
+}
+
+// isLostResult reports whether a record is a gap in the output of a success, which another attempt would probably close.
+func isLostResult(r *apitype.OutputRecord) bool {
+	return r.Cause.IsLoss() && r.State == task.ShardSucceeded.String()
+}
+
+// lostIn returns the shards of a stage that have succeeded, and whose output is lost.
+func (l *losses) lostIn(stage string) (shards []int) {
+	for _, r := range l.found {
+		if r.Stage == stage && isLostResult(&r) {
+			shards = append(shards, r.Shard)
+		}
+	}
+	return shards
+}
+
+// RemakeOutput returns the step that runs some finished shards again, because their output is lost.
+func RemakeOutput(job task.JobID, stage string, shards []int) report.Step {
+	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all --yes", task.NameShards(job, stage, shards)))
 }
 
 // PrintInOrder returns the step that prints each task's output whole, from the attempt that counts.

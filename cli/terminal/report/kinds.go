@@ -63,6 +63,7 @@ const (
 	StopTwin      StepKind = "To stop the other"
 	PrintTable    StepKind = "to print the table later"
 	PrintInOrder  StepKind = "to print its whole output in order"
+	RemakeOutput  StepKind = "If that output is lost for good, make it again"
 )
 
 // Steps of lanjobs retry.

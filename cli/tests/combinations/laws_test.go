@@ -48,7 +48,30 @@ func (p *play) judge(c *command) {
 		if strings.HasPrefix(c.line, "retry ") {
 			p.awaitEnd() // the hint has no --wait
 		}
-		c = p.start(p.hint(c))
+		line := p.hint(c)
+		p.touchRemade(line)
+		c = p.start(line)
+	}
+}
+
+// remakesOutput matches the hint that runs finished tasks again, because their output is lost.
+var remakesOutput = regexp.MustCompile(`^retry (\S+) --all --yes$`)
+
+// touchRemade notes the items that such a hint runs again. Only those count that have succeeded on the lost machine.
+func (p *play) touchRemade(line string) {
+	match := remakesOutput.FindStringSubmatch(line)
+	if match == nil || !p.has("lost-machine") {
+		return
+	}
+	ref, err := task.ParseRef(match[1])
+	p.home.Check(err)
+	for _, item := range p.items {
+		for _, a := range p.attemptsAt(item) {
+			isNamed := slices.ContainsFunc(ref.Shards, func(r task.Range) bool { return r.First <= a.shard && a.shard <= r.Last })
+			if isNamed && a.result != nil && a.node != p.home.Name && a.node != p.pc.Name {
+				p.touched[item] = true
+			}
+		}
 	}
 }
 
@@ -58,6 +81,7 @@ var hints = []*regexp.Regexp{
 	regexp.MustCompile(`lanjobs (logs \S+ (?:-k|-o json))`),
 	regexp.MustCompile(`lanjobs (show \S+ -o csv)`),
 	regexp.MustCompile(`(?m)lanjobs (retry j\S+)(?:$| ·)`),
+	regexp.MustCompile(`(?m)lanjobs (retry j\S+ --all --yes)$`),
 	regexp.MustCompile(`lanjobs (logs \S+ -f)`),
 }
 

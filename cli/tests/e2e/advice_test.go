@@ -174,6 +174,10 @@ func adviceScenes() []adviceScene {
 		{kind: report.PrintInOrder, name: "a task was retried after its turn", line: retriedLate, goal: `printf 'fixed\nlast\n' | cmp - printed`},
 		{kind: report.PrintInOrder, name: "retry", setup: `touch 1; seq 2 | lanjobs run --name ordered --here --lines - -k -- ls {} || touch 2`,
 			line: `lanjobs retry ordered --wait`, goal: `seq 2 | cmp - printed`},
+		{kind: report.RemakeOutput, name: "a table", isAlone: true, setup: lostOutput, line: `lanjobs show lost -o csv`,
+			goal: `lanjobs wait lost && lanjobs show lost -o csv | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "ordered output", isAlone: true, setup: lostOutput, line: `lanjobs logs lost -k > out`,
+			goal: `lanjobs wait lost && lanjobs logs lost -k | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
 
 		{kind: report.ChangeJob, name: "a value", setup: failedFile("valued"), line: `lanjobs retry valued code=0`, goal: succeeds("valued")},
 		{kind: report.ChangeJob, name: "a key", setup: failedFile("keyed"), line: `lanjobs retry keyed --set run=true`, goal: succeeds("keyed")},
@@ -210,6 +214,10 @@ const (
 	startSleeper = `lanjobs run --detach --require never=true -- sleep 600 > id`
 	isCancelled  = `lanjobs show $(cat id) | grep -q cancelled`
 )
+
+// lostOutput runs three tasks, and deletes the logs of two. The logs are long, because short ones share a file.
+const lostOutput = `seq 3 | lanjobs run --name lost --here --lines - -- sh -c 'echo >> ran; seq 50000; echo answer-{}' > /dev/null; ` +
+	`grep -rlZ 'answer-[13]' "$LANJOBS_DATA_DIR"/*/log | xargs -0 rm`
 
 // failedJob submits a job that fails, and leaves no result.
 const failedJob = `lanjobs run --detach --results none -- sh -c 'echo broken; exit 3' > id`

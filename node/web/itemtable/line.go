@@ -19,6 +19,8 @@ const tooLong = "The line is too long for a cell, so only its end is here."
 type Line struct {
 	Text string
 	Flaw string // says why Text is missing, or may not be the whole last line
+	// IsLost means that another attempt would probably bring the line.
+	IsLost bool
 }
 
 // LastLine returns the last line of the first stream that has one, as a terminal shows it. For a task that has succeeded, pass stdout
@@ -28,7 +30,7 @@ func LastLine(streams ...string) Line {
 		text := strings.TrimRight(termtext.Plain(clip.LastBytes(output, TailBytes)), " \t\n")
 		text = text[strings.LastIndexByte(text, '\n')+1:]
 		if len(text) > lineBytes {
-			return Line{clip.Ellipsis + clip.LastBytes(text, lineBytes), tooLong}
+			return Line{Text: clip.Ellipsis + clip.LastBytes(text, lineBytes), Flaw: tooLong}
 		}
 		if text != "" {
 			return Line{Text: strings.Clone(text)}

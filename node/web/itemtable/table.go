@@ -42,12 +42,28 @@ type Table struct {
 	IsVideo  bool     // the rows have the sizes of an original and its result
 	// KeepsNumbers leaves a cell of the list such as 1e-5 or True as it was typed. Programs need that, and a spreadsheet would show another spelling.
 	KeepsNumbers bool
+	// Lost has the shards that have succeeded, and whose last line another attempt would probably bring. The reader of a job fills it in.
+	Lost LostShards
 
 	further []column // in the order in which they first appear
 	places  map[column]int
 	rows    spool
 
 	lost, skipped, notFlat, shared, crowded trouble
+}
+
+// LostShards names some shards of one stage.
+type LostShards struct {
+	Stage  string
+	Shards []int
+}
+
+// Add adds a shard, unless the earlier ones are of another stage.
+func (l *LostShards) Add(stage string, shard int) {
+	if len(l.Shards) == 0 || stage == l.Stage {
+		l.Stage = stage
+		l.Shards = append(l.Shards, shard)
+	}
 }
 
 // column is a further column.

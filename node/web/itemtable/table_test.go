@@ -95,7 +95,7 @@ func TestTheLastLineIsWhatATerminalShows(t *testing.T) {
 		wantFurther(t, tableOf(output), "a", "1")
 	}
 	if got := LastLine("\n \n", "second\n", "third\n"); got.Text != "second" {
-		t.Errorf("got %q", got)
+		t.Errorf("got %+v", got)
 	}
 }
 

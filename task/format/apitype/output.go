@@ -73,6 +73,11 @@ const (
 	CauseNoLog      OutputCause = "no_log"     // the attempt never started, or its log was deleted
 )
 
+// IsLoss reports whether output is missing that another attempt would probably bring.
+func (c OutputCause) IsLoss() bool {
+	return c == CauseCut || c == CauseUnreadable || c == CauseShortCopy || c == CauseNoLog
+}
+
 // The causes at the end of a shard.
 const (
 	CauseSkipped     OutputCause = "skipped"      // an earlier job has done the work
