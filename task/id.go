@@ -161,16 +161,6 @@ func MergeRanges(rs []Range) []Range {
 	return out
 }
 
-// maxNamedShards keeps the operand of NameShards short enough for any shell, and for a request.
-const maxNamedShards = 500
-
-// NameShards returns the operand JOB/STAGE/SHARDS for some shards in any order. It names only the lowest maxNamedShards, so it is for a
-// suggested command, after which the rest are suggested.
-func NameShards(job JobID, stage string, shards []int) string {
-	shards = slices.Compact(slices.Sorted(slices.Values(shards)))
-	return fmt.Sprintf("%s/%s/%s", job, stage, FormatRanges(shards[:min(len(shards), maxNamedShards)]))
-}
-
 // FormatRanges writes sorted shard numbers the way ParseRanges reads them.
 func FormatRanges(shards []int) string {
 	var b strings.Builder

@@ -1,12 +1,10 @@
 package transfer
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
@@ -46,12 +44,7 @@ func (h *History) resultOfJobAt(ctx context.Context, path string, job task.JobID
 // --sync line starts such a job for the items that this one has left unfinished.
 func (r *Results) resultOfLaterJobAt(ctx context.Context, path string) task.Sum {
 	receipt := r.History.ReceiptAt(path)
-	stamp, err := syncer.StampOf(path)
-	if err != nil || receipt.Pass == "" || r.Sources.submitted.IsZero() {
-		return ""
-	}
-	isLater := time.Unix(0, cmp.Or(stamp.Touched, stamp.Modified)).After(r.Sources.submitted)
-	if !isLater || receipt.Pass != r.Sources.work() {
+	if receipt.Pass == "" || !r.Sources.isWrittenSinceSubmit(path) || receipt.Pass != r.Sources.work() {
 		return ""
 	}
 	return r.History.resultOfJobAt(ctx, path, receipt.Job)

@@ -78,6 +78,7 @@ func (l *Logs) Lost(ctx context.Context) error {
 	case l.Whole:
 	case l.Prefix || l.Report.Screen.OutTTY || l.Report.Screen.OutLog:
 		l.Report.Warn("lanjobs: note: %s", fault.Detail)
+		l.offerRemake()
 		return nil
 	}
 	return fault
@@ -151,10 +152,25 @@ func (l *Logs) cure(r *apitype.OutputRecord) string {
 			return "When the machine answers again, " + step.String()
 		}
 	}
-	if l.Query.InOrder && !l.Data && isLostResult(r) {
-		return RemakeOutput(l.job, r.Stage, l.losses.lostIn(r.Stage)).String()
+	return l.remake(r)
+}
+
+// remake suggests a retry if a record is lost output that a later command has asked for in order. Otherwise it returns "".
+func (l *Logs) remake(r *apitype.OutputRecord) string {
+	if !l.Query.InOrder || l.Data || !isLostResult(r) {
+		return ""
 	}
-	return ""
+	return RemakeOutput(l.job, r.Stage, l.losses.lostIn(r.Stage)).String()
+}
+
+// offerRemake prints the suggestion of remake where the loss is no error, as at a terminal.
+func (l *Logs) offerRemake() {
+	if len(l.losses.found) == 0 {
+		return
+	}
+	if hint := l.remake(&l.losses.found[0]); hint != "" {
+		l.Report.Note("lanjobs: %s", hint)
+	}
 }
 
 // isLostResult reports whether a record is a gap in the output of a success, which another attempt would probably close.
@@ -172,9 +188,15 @@ func (l *losses) lostIn(stage string) (shards []int) {
 	return shards
 }
 
-// RemakeOutput returns the step that runs some finished shards again, because their output is lost.
+// maxRemade keeps a suggested retry short enough for any shell. The next command that misses output names the other shards.
+const maxRemade = 500
+
+// RemakeOutput returns the step that runs some finished shards again, because their output is lost. It has no --yes: retry first says which
+// later stages it would repeat, and warns of a second pass in place.
 func RemakeOutput(job task.JobID, stage string, shards []int) report.Step {
-	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all --yes", task.NameShards(job, stage, shards)))
+	shards = slices.Compact(slices.Sorted(slices.Values(shards)))
+	ref := fmt.Sprintf("%s/%s/%s", job, stage, task.FormatRanges(shards[:min(len(shards), maxRemade)]))
+	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all", ref))
 }
 
 // PrintInOrder returns the step that prints each task's output whole, from the attempt that counts.

@@ -81,7 +81,7 @@ var hints = []*regexp.Regexp{
 	regexp.MustCompile(`lanjobs (logs \S+ (?:-k|-o json))`),
 	regexp.MustCompile(`lanjobs (show \S+ -o csv)`),
 	regexp.MustCompile(`(?m)lanjobs (retry j\S+)(?:$| ·)`),
-	regexp.MustCompile(`(?m)lanjobs (retry j\S+ --all --yes)$`),
+	regexp.MustCompile(`(?m)lanjobs (retry j\S+ --all)$`),
 	regexp.MustCompile(`lanjobs (logs \S+ -f)`),
 }
 
@@ -93,7 +93,7 @@ func (p *play) hint(c *command) string {
 	}
 	for _, pattern := range hints {
 		if match := pattern.FindStringSubmatch(c.stderr()); match != nil {
-			return match[1]
+			return strings.Replace(match[1], " --all", " --all --yes", 1) // the user answers its question with yes
 		}
 	}
 	return usual

@@ -31,6 +31,8 @@ type adviceScene struct {
 	answer  string // typed at the terminal, if the line asks a question
 	between string // what the user does before pasting
 	goal    string // must succeed afterwards. The file printed has the standard output of the pasted step
+	// confirms says that the pasted step asks a question, which the user answers with y.
+	confirms bool
 	// isAlone gives the scene a cluster of its own, because it changes a machine.
 	isAlone bool
 }
@@ -174,10 +176,12 @@ func adviceScenes() []adviceScene {
 		{kind: report.PrintInOrder, name: "a task was retried after its turn", line: retriedLate, goal: `printf 'fixed\nlast\n' | cmp - printed`},
 		{kind: report.PrintInOrder, name: "retry", setup: `touch 1; seq 2 | lanjobs run --name ordered --here --lines - -k -- ls {} || touch 2`,
 			line: `lanjobs retry ordered --wait`, goal: `seq 2 | cmp - printed`},
-		{kind: report.RemakeOutput, name: "a table", isAlone: true, setup: lostOutput, line: `lanjobs show lost -o csv`,
+		{kind: report.RemakeOutput, name: "a table", isAlone: true, confirms: true, setup: lostOutput, line: `lanjobs show lost -o csv`,
 			goal: `lanjobs wait lost && lanjobs show lost -o csv | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
-		{kind: report.RemakeOutput, name: "ordered output", isAlone: true, setup: lostOutput, line: `lanjobs logs lost -k > out`,
+		{kind: report.RemakeOutput, name: "ordered output", isAlone: true, confirms: true, setup: lostOutput, line: `lanjobs logs lost -k > out`,
 			goal: `lanjobs wait lost && lanjobs logs lost -k | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "at a terminal", isAlone: true, confirms: true, setup: lostOutput, line: `lanjobs logs lost -k`,
+			goal: `lanjobs wait lost && wc -l < ran | grep -qx 5`},
 
 		{kind: report.ChangeJob, name: "a value", setup: failedFile("valued"), line: `lanjobs retry valued code=0`, goal: succeeds("valued")},
 		{kind: report.ChangeJob, name: "a key", setup: failedFile("keyed"), line: `lanjobs retry keyed --set run=true`, goal: succeeds("keyed")},
@@ -328,7 +332,11 @@ func (u adviceUser) follow(scene adviceScene) {
 	step := u.stepIn(shown, scene)
 	u.t.Logf("$ %s\n%s$ %s", scene.line, shown, step)
 	u.must(scene.between)
-	after, err := u.types(scene.exports + "\n{ " + step + "\n} > printed")
+	pasted, answer := "{ "+step+"\n} > printed", ""
+	if scene.confirms {
+		pasted, answer = step, "y\n"
+	}
+	after, err := u.typesAndAnswers(scene.exports+"\n"+pasted, answer)
 	if err != nil {
 		u.t.Fatalf("the pasted step ends with %v:\n%s", err, after)
 	}

@@ -47,21 +47,17 @@ func TestProcSyncFollowsRetries(t *testing.T) {
 			line; cat *.out | xargs; ran`,
 			"final a-later final b-later\na a b b b\n"},
 		"file that a later job has made again": {`echo 1 | tee a > b
-			line() { lanjobs run --name older --sync --each '[ab]' --files t.sh --results {}.out -- sh -c 'sh t.sh {} > {}.out'; }
+			line() { lanjobs run --name older --sync --each '[ab]' --files t.sh --results {}.out -- sh -c 'sh t.sh {} > {}.out' > /dev/null; }
+			advice() { grep -o -e 'get .* --force' -e 'repeat the --sync' ../said; }
 			line; first=$(lanjobs show older -o name); echo later > ../version; echo 22 > b; line
-			again $first/main/0 --wait 2> ../said || echo $?; grep -c "get $first/main/0 --force" ../said
-			lanjobs get $first 2> ../said || echo $?; grep -c "get $first/main/0 --force" ../said
-			again $first/main/0 --wait --force; answers -h *.out
-			lanjobs get $first 2> ../said || echo $?; grep -c "get $first --into" ../said
-			lanjobs get $first --force > /dev/null; answers -h *.out`,
-			"7\n1\n7\n1\na-later b-later\n7\n1\na-later b-first\n"},
-		"file that a later job has made with other work, or without --sync": {`echo 1 | tee a > b
-			line() { lanjobs run --name other$1 "${@:2}" --force --each '[ab]' --files t.sh --results {}.$1 -- sh -c "sh t.sh {} > {}.$1" > /dev/null; }
-			line x --sync; x=$(lanjobs show otherx -o name); line y; y=$(lanjobs show othery -o name)
-			echo later > ../version; line x --sync --set env.MODE=draft; line y
-			again $x/main/0 --wait --force; again $y/main/0 --wait --force; answers -h *.x *.y
-			line x --sync --set env.MODE=draft; answers -h *.x`,
-			"a-later b-first a-later b-first\na-draft b-draft\n"},
+			again $first/main/0 --wait 2> ../said || echo $?; advice; lanjobs get $first 2> ../said || echo $?; advice
+			line; answers -h *.out
+			again $first/main/0 --wait --force 2> ../said; advice; answers -h *.out; line; answers -h *.out`,
+			"7\nrepeat the --sync\n7\nrepeat the --sync\na-later b-later\nrepeat the --sync\na-later b-first\na-later b-later\n"},
+		"file of --sync that is older than the job": {`echo 1 > a; line() { lanjobs run --name newer "$@" --each a --files t.sh --results a.out -- sh -c 'sh t.sh a > a.out'; }
+			line --sync > /dev/null; echo later > ../version; line --detach > /dev/null
+			lanjobs get newer --wait 2> ../said || echo $?; grep -c 'get .* --force' ../said`,
+			"7\n1\n"},
 		"file that retry has delivered in place": {`echo 1 | tee a > b; touch ../fail-b
 			line() { lanjobs run --name place --sync --force --each '[ab]' --files t.sh --results {} -- sh -c 'sh t.sh {} >> {}'; }
 			line || echo $?; rm ../fail-b; lanjobs retry place --wait --force > /dev/null; lanjobs rm --yes place > /dev/null; line; cat a b | xargs`,
