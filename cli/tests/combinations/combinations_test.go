@@ -105,11 +105,19 @@ func (c cell) isPlayable() bool {
 	return len(c.actions) <= maxActions && updates <= 1 && crashes <= 2
 }
 
+// regressionCells are sequences that have once broken a law. Few seeds draw them.
+const regressionCells = `sync:power-cut+update+late-cancel:hasty sync-file:power-cut+update+late-rerun csv:ctrl-c+cancel-waiting+lost-machine
+	shared:lost-machine+more-time sync-shared:lost-machine+pass-over`
+
 // chosenCells returns the cells of CELLS and SEEDS. Without either, it returns each kind with each action, at both speeds, and 600 seeds.
+// The regression cells come with any seeds.
 func chosenCells(t *testing.T) (cells []cell) {
 	names, seeds := os.Getenv("LANJOBS_CELLS"), os.Getenv("LANJOBS_SEEDS")
 	if names == "" && seeds == "" {
 		names, seeds = "all:all all:all:hasty", "600"
+	}
+	if seeds != "" {
+		names += " " + regressionCells
 	}
 	for name := range strings.FieldsSeq(names) {
 		cells = append(cells, namedCells(t, name)...)
