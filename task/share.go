@@ -17,18 +17,6 @@ type SameFiles struct {
 	Trees     []SamePath `json:"trees,omitempty"`
 }
 
-// DiffersOnlyInSharing reports whether two stages compare the same files with the same fingerprints. Either may be nil.
-func (s *SameFiles) DiffersOnlyInSharing(other *SameFiles) bool {
-	if s == nil || other == nil {
-		return false
-	}
-	isSame := func(a, b SamePath) bool { return a.Path == b.Path && a.Prints == b.Prints && slices.Equal(a.At, b.At) }
-	return s.Home == other.Home &&
-		slices.EqualFunc(s.Paths, other.Paths, isSame) &&
-		slices.EqualFunc(s.Preferred, other.Preferred, isSame) &&
-		slices.EqualFunc(s.Trees, other.Trees, isSame)
-}
-
 // SamePath is a path of placement.same_files that names something.
 type SamePath struct {
 	Path string `json:"path"`
