@@ -19,7 +19,7 @@ func (r *Ref) Writing(clock task.Clock) (w process.Writing) {
 	return w
 }
 
-// HasLostStep reports whether the command's first process has ended at a stop, and process.Stop.HasLostStep holds for the others.
+// HasLostStep asks init for the result of process.Stop.HasLostStep.
 func (r *Ref) HasLostStep(clock task.Clock) (hasLost bool) {
 	_ = r.ask(opSteps, clock, &hasLost) // the init of an earlier release does not answer, and has killed the others
 	return hasLost

@@ -5,7 +5,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -16,9 +15,8 @@ import (
 
 // stopState describes the first SIGTERM that the command has got.
 type stopState struct {
-	members     process.Stop
-	until       time.Duration // by Clock.Awake
-	isFinishing atomic.Bool   // the first process has ended
+	members process.Stop
+	until   time.Duration // by Clock.Awake
 }
 
 // listOthers returns all processes of the container but init.
@@ -49,7 +47,6 @@ func (in *containerInit) finishHandlers() {
 	if stop == nil {
 		return
 	}
-	stop.isFinishing.Store(true)
 	sleep := func(d time.Duration) { <-in.clock.After(d) }
 	stop.members.Finish(func() bool {
 		sleep(waitPoll)
@@ -66,7 +63,7 @@ func (in *containerInit) answerSteps(conn net.Conn) {
 	in.mu.Lock()
 	stop := in.stop
 	in.mu.Unlock()
-	hasLost := stop != nil && stop.isFinishing.Load() && stop.members.HasLostStep()
+	hasLost := stop != nil && stop.members.HasLostStep()
 	_ = json.NewEncoder(conn).Encode(hasLost) // fails only if the guard has given up
 }
 

@@ -4,9 +4,8 @@ package guard
 func (g *guard) answerSteps(a *attempt, question int64) {
 	g.mu.Lock()
 	signalled := a.stop.members
-	isFinishing := a.finishing
 	g.mu.Unlock()
-	hasLost := isFinishing && signalled.HasLostStep()
+	hasLost := signalled.HasLostStep()
 	if c := a.launch.Container; c != nil {
 		hasLost = c.HasLostStep(g.clock)
 	}
