@@ -112,7 +112,7 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 	if !job.State.Final() {
 		c.Report.Note("lanjobs: note: job %s has not ended, so its rows may still change. To wait for it: %s", job.ID, paste.Command("lanjobs wait %s", job.ID))
 	}
-	return await.IncompleteOf(job.ID, table)
+	return await.Incomplete(job.ID, table)
 }
 
 func jobAnswer(ctx context.Context, c *command.Call, j *apitype.JobView) screen.Answer {

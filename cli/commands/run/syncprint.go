@@ -162,7 +162,7 @@ func (p *rowPrinter) end() (incomplete, err error) {
 	}
 	if p.table != nil {
 		err = await.WriteTable(p.executor.call, p.out, p.table)
-		incomplete = await.Incomplete(p.table)
+		incomplete = await.Incomplete("", p.table)
 	}
 	return incomplete, cmp.Or(err, p.out.Flush())
 }

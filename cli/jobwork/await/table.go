@@ -81,11 +81,8 @@ func WriteTable(c *command.Call, out io.Writer, table *itemtable.Table) error {
 	return nil
 }
 
-// Incomplete returns an error if a table lacks values that its tasks have given.
-func Incomplete(table *itemtable.Table) error { return IncompleteOf("", table) }
-
-// IncompleteOf is Incomplete for the table of a stored job. It suggests a retry of the tasks whose output is lost.
-func IncompleteOf(job task.JobID, table *itemtable.Table) error {
+// Incomplete returns an error if a table lacks values that its tasks have given. With a job, it suggests a retry of the tasks whose output is lost.
+func Incomplete(job task.JobID, table *itemtable.Table) error {
 	if !table.LacksValues() {
 		return nil
 	}
