@@ -75,8 +75,7 @@ func isInBackground(pid int) bool { return ignores(pid, unix.SIGQUIT) }
 
 // isWorking reports whether a thread of a process wants to run, or waits for a disk.
 func isWorking(pid int) bool {
-	threads, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/task/*/stat") // fails only for an invalid pattern
-	for _, path := range threads {
+	for _, path := range threadStatFiles(pid) {
 		stat, _ := os.ReadFile(path) // empty if the thread has ended
 		state := stat[bytes.LastIndexByte(stat, ')')+1:]
 		if bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {

@@ -67,6 +67,12 @@ func StillRuns(p Info) bool {
 	return err == nil && k.Proc.P_stat != zombieState && microsOf(k.Proc.P_starttime) == p.Start
 }
 
+// hasLiveThread reports whether a process has not ended.
+func hasLiveThread(pid int) bool {
+	k, err := unix.SysctlKinfoProc("kern.proc.pid", pid)
+	return err == nil && k.Proc.P_stat != zombieState
+}
+
 // ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended. fill_user64_externproc in XNU's
 // bsd/kern/kern_sysctl.c fills the field.
 func ignoresTerm(pid int) bool {

@@ -6,6 +6,8 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -136,6 +138,21 @@ func Read(pid int) (Info, bool) {
 func StillRuns(p Info) bool {
 	now, exists := Read(p.PID)
 	return exists && now.Start == p.Start && !now.Dying
+}
+
+// threadStatFiles returns the path of the stat file of each thread of a process.
+func threadStatFiles(pid int) []string {
+	paths, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/task/*/stat") // fails only for an invalid pattern
+	return paths
+}
+
+// hasLiveThread reports whether a process has a thread that has not begun to die. That need not be its first thread.
+func hasLiveThread(pid int) bool {
+	buf := make([]byte, 1024)
+	return slices.ContainsFunc(threadStatFiles(pid), func(path string) bool {
+		thread, exists := readStat(path, buf)
+		return exists && !thread.Dying
+	})
 }
 
 // ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended.

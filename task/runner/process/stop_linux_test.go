@@ -2,14 +2,26 @@ package process
 
 import (
 	"cmp"
+	"os"
 	"os/exec"
+	"syscall"
 	"testing"
+	"time"
 )
 
-// startSleeper starts a process that is reaped only after the test, and lists it with a made-up parent and group.
-func startSleeper(t *testing.T, parent Info) Info {
+// endsFirstThread is the argument with which the test's program ends its first thread, as pthread_exit does. The runtime's other threads stay.
+const endsFirstThread = "end-first-thread"
+
+func init() { // only init is sure to run on the first thread
+	if os.Args[len(os.Args)-1] == endsFirstThread {
+		_, _, _ = syscall.RawSyscall(syscall.SYS_EXIT, 0, 0, 0)
+	}
+}
+
+// start starts a process that is reaped only after the test, and returns its pid.
+func start(t *testing.T, program string, args ...string) int {
 	t.Helper()
-	cmd := exec.Command("sleep", "600")
+	cmd := exec.Command(program, args...)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -17,7 +29,13 @@ func startSleeper(t *testing.T, parent Info) Info {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	})
-	p, exists := Read(cmd.Process.Pid)
+	return cmd.Process.Pid
+}
+
+// startSleeper starts a process and lists it with a made-up parent and group.
+func startSleeper(t *testing.T, parent Info) Info {
+	t.Helper()
+	p, exists := Read(start(t, "sleep", "600"))
 	if !exists {
 		t.Fatal("sleep has ended")
 	}
@@ -51,5 +69,21 @@ func TestStepIsLostBeforeTheFirstProcessIsReaped(t *testing.T) {
 				t.Errorf("got %t, want %t", got, c.want)
 			}
 		})
+	}
+}
+
+func TestFirstProcessLivesOnWithoutItsFirstThread(t *testing.T) {
+	first := start(t, "/proc/self/exe", endsFirstThread)
+	for deadline := time.Now().Add(time.Minute); !Ending(first); time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the first thread has not ended alone")
+		}
+	}
+	program := startSleeper(t, Info{PID: first, pgrp: first})
+	step := startSleeper(t, program)
+	stop := BeforeTerm(first, []Info{program, step}, false)
+	Kill(step)
+	if stop.HasLostStep() {
+		t.Error("the first process counts as ended")
 	}
 }

@@ -95,8 +95,7 @@ func (w *Writing) addMaps(proc string, in folder) {
 // standsStill reports whether all threads of a process have obeyed SIGSTOP, or have ended. After vfork, a parent stays in state D until its
 // child calls exec, so that state counts with mayAwaitExec.
 func standsStill(pid int, mayAwaitExec bool) bool {
-	threads, _ := filepath.Glob("/proc/" + strconv.Itoa(pid) + "/task/*/stat") // fails only for an invalid pattern
-	for _, path := range threads {
+	for _, path := range threadStatFiles(pid) {
 		stat, _ := os.ReadFile(path) // empty if the thread has ended
 		rest := stat[bytes.LastIndexByte(stat, ')')+1:]
 		isIn := func(state string) bool { return bytes.HasPrefix(rest, []byte(" "+state)) }
