@@ -343,7 +343,11 @@ func (p *play) retry(item, flags string) {
 		return
 	}
 	// A refusal must not pass for a failed job. Only a job of --sync that has a part of the rows may refuse, and name the way.
-	p.judge(p.mustSay(c, "runs again|is updated|Repeat your line instead"))
+	answer := "runs again|is updated"
+	if p.kind.isSync() {
+		answer += "|Repeat your line instead"
+	}
+	p.judge(p.mustSay(c, answer))
 }
 
 func (p *play) lastAttemptSucceeded(item string) bool {
