@@ -56,6 +56,7 @@ type process struct {
 	steps     uint64
 	stop      chan task.Outcome
 	batch     bool // it takes items instead
+	canMove   bool // see task.StageSpec.CanMove
 	script    string
 	outputs   []task.KV
 	over      bool // guarded by r.mu
@@ -138,6 +139,7 @@ func (r *fakeRunner) start(a *task.Assignment, spec *task.Spec, d task.Deadlines
 		return task.ErrStaleFence // the lease ran out during the slow disk write, so the task must not start
 	}
 	p := &process{r: r, a: *a, steps: 6, batch: spec.Stages[a.Stage].Size > 0, script: spec.Stages[a.Stage].Run, stop: make(chan task.Outcome, 1)}
+	p.canMove = spec.Stages[a.Stage].CanMove()
 	p.deadlines.Store(&d)
 	if a.Checkpoint != nil {
 		p.step = a.Checkpoint.Seq
@@ -199,8 +201,14 @@ func (p *process) run() {
 	}
 	r.mu.Lock()
 	if !p.over {
-		if p.late() {
+		isLate := p.late()
+		if isLate {
 			r.m.c.oracle.endedLate(p)
+		}
+		succeeded := outcome.End == task.EndExited && outcome.ExitCode == 0
+		if isLate && succeeded && p.canMove { // as the real runner judges it: TestALateSuccessDoesNotCount in task/runner
+			outcome = task.Outcome{End: task.EndLeaseLost}
+			p.outputs = nil
 		}
 		r.kill(p, outcome)
 	}

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
@@ -80,6 +81,53 @@ func TestNothingButZeroAfterALeaveCanCount(t *testing.T) {
 		r := record{OnStop: task.OnStopTrust, ExitCodes: codes}
 		if o := r.judgeStop(&e, outcomeOf(&e)); o.End == task.EndExited || o.AfterStop != "" {
 			t.Errorf("%s: %+v", name, o)
+		}
+	}
+}
+
+func TestALateSuccessDoesNotCount(t *testing.T) {
+	t.Parallel()
+	b := newTestRunner(t)
+	acceptsOne := func(s *task.StageSpec) { s.Retry.ExitCodes = task.ExitCodes{{From: 1, To: 1, Means: task.ExitOK}} }
+	trusts := func(s *task.StageSpec) { s.OnStop = task.OnStopTrust }
+	for _, c := range []struct {
+		name      string
+		change    func(*task.StageSpec)
+		exit      guard.Exit
+		isRenewed bool
+		want      task.End
+	}{
+		{name: "exit code 0", exit: guard.Exit{Late: true}, want: task.EndLeaseLost},
+		{name: "an accepted code", change: acceptsOne, exit: guard.Exit{Late: true, Code: 1}, want: task.EndLeaseLost},
+		{name: "trust", change: trusts, exit: guard.Exit{Late: true, Reason: task.StopLeaseLost}, want: task.EndLeaseLost},
+		{name: "unaware of a drain", exit: guard.Exit{Late: true, Reason: task.StopDrain, Unaware: true}, want: task.EndDrained},
+		{name: "a failure", exit: guard.Exit{Late: true, Code: 1}, want: task.EndExited},
+		{name: "only the node heard of it late", want: task.EndExited},
+		{name: "the guard had not read a renewal", exit: guard.Exit{Late: true}, isRenewed: true, want: task.EndExited},
+		{name: "a broadcast", change: func(s *task.StageSpec) { s.Broadcast = true }, exit: guard.Exit{Late: true}, want: task.EndExited},
+		{name: "on_stop: fail", change: func(s *task.StageSpec) { s.OnStop = task.OnStopFail }, exit: guard.Exit{Late: true}, want: task.EndExited},
+	} {
+		spec := script("true")
+		if c.change != nil {
+			c.change(&spec.Stages[0])
+		}
+		assignment := b.assignment()
+		x := assignment.Execution()
+		rec, _, err := newRecord(assignment, spec, "nas", b.r.cfg.paths(x).Dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := &attempt{x: x, record: rec, assignment: *assignment, deadlines: deadlinesIn(-time.Minute, -time.Minute)}
+		if c.isRenewed {
+			a.deadlines = far()
+		}
+		if err := b.r.admit(a); err != nil {
+			t.Fatal(err)
+		}
+		c.exit.Began = true
+		b.r.end(a, &c.exit)
+		if o := b.exit(x).Outcome; o.End != c.want || o.ExitCode != c.exit.Code || o.AfterStop != "" {
+			t.Errorf("%s: %+v", c.name, o)
 		}
 	}
 }

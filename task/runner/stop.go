@@ -1,6 +1,8 @@
 package runner
 
 import (
+	"cmp"
+
 	"lanjobs/task"
 	"lanjobs/task/runner/container"
 	"lanjobs/task/runner/guard"
@@ -14,9 +16,22 @@ func (r *record) judgeStop(e *guard.Exit, o task.Outcome) task.Outcome {
 		o = r.judgeZeroAfterStop(e, o)
 	}
 	succeeded := o.End == task.EndExited && r.ExitCodes.Meaning(o.ExitCode) == task.ExitOK
+	if succeeded && e.Late && r.CanMove {
+		return lateOutcome(*e)
+	}
 	if succeeded && e.CutPipe {
 		o.AfterStop = task.StopPipe
 	}
+	return o
+}
+
+// lateOutcome returns the outcome of a command that has succeeded after the end of its lease, in the moment between a wake-up and its kill.
+// It counts as stopped, because the node has refused its last checkpoints and outputs. A task that cannot move is not judged so: it would
+// fail for good, or suspend its machine again. See "a late success does not count" in docs/internals/laws.md.
+func lateOutcome(e guard.Exit) task.Outcome {
+	e.Reason = cmp.Or(e.Reason, task.StopLeaseLost)
+	o := outcomeOf(&e)
+	o.Message = "it finished after its lease had ended, so its result does not count"
 	return o
 }
 

@@ -18,6 +18,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"succeeded means finished", "task/runner/process", "MayNoticeTerm", "return false"},
 	{"succeeded means finished", "task/runner", "Runner.isItemCut", "return false"},
 	{"succeeded means finished", "fsm", "shardEdit.causesOwnStop", "return false"},
+	{"a late success does not count", "task", "StageSpec.CanMove", "return false"},
 	{"never starts twice", "fsm", "shardEdit.mustNotStartAgain", "return false"},
 	{"never starts twice", "node/leader", "mayHaveBegunOnce", "return false"},
 	{"never starts twice", "task/runner", "provesNoStart", "return !e.Began"},

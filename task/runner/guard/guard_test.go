@@ -123,6 +123,31 @@ func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	until(t, "killing ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return !killing || g.killers == 0 })
 }
 
+// The times for SIGTERM and SIGKILL are far away, which stands for a guard that has not looked at them since a wake-up.
+func TestGuardNotesThatACommandEndedLate(t *testing.T) {
+	null, err := os.Open(os.DevNull)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer null.Close()
+	for _, isLate := range []bool{false, true} {
+		g := quietGuard(t)
+		g.null = null
+		a := &attempt{x: "x1", deadlines: far()}
+		a.launch = Launch{Path: "/bin/sh", Args: []string{"sh", "-c", "exit 0"}, Mark: "LANJOBS_DIR=" + g.cfg.Dir}
+		if isLate {
+			a.deadlines.End = g.clock.Boot()
+		}
+		g.held[a.x] = a
+		g.running++
+		g.run(a)
+		until(t, "ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return a.exit != nil })
+		if !a.exit.Succeeded() || a.exit.Late != isLate {
+			t.Errorf("late %t: %+v", isLate, a.exit)
+		}
+	}
+}
+
 // A disk that hangs delays the log of a task, but not the deadlines.
 func TestDeadlinesDoNotWaitForLogs(t *testing.T) {
 	g := quietGuard(t)
