@@ -123,27 +123,50 @@ func TestProcessStartedPastItsDeadlineIsKilled(t *testing.T) {
 	until(t, "killing ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return !killing || g.killers == 0 })
 }
 
-// The times for SIGTERM and SIGKILL are far away, which stands for a guard that has not looked at them since a wake-up.
+// wokenClock is that of a machine that has slept, or whose guard was held up, since the reading awake.
+type wokenClock struct {
+	task.Clock
+	awake  time.Duration
+	slept  time.Duration
+	heldUp time.Duration
+}
+
+func (c wokenClock) Boot() task.Boot      { return c.Clock.Boot().Add(c.slept + c.heldUp) }
+func (c wokenClock) Awake() time.Duration { return c.awake + c.heldUp }
+
+// The times for SIGTERM and SIGKILL are far away, which stands for a guard that has not looked at them since the wake-up.
 func TestGuardNotesThatACommandEndedLate(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	for _, isLate := range []bool{false, true} {
+	const (
+		lease     = 10 * time.Minute
+		lastCheck = time.Minute // by the awake clock
+	)
+	for _, c := range []struct {
+		name          string
+		slept, heldUp time.Duration
+		isLate        bool
+	}{
+		{name: "a sleep within the lease", slept: lease / 2},
+		{name: "a sleep past the lease", slept: lease, isLate: true},
+		{name: "a stall past the lease", heldUp: lease},
+	} {
 		g := quietGuard(t)
 		g.null = null
 		a := &attempt{x: "x1", deadlines: far()}
+		a.deadlines.End = g.clock.Boot().Add(lease)
 		a.launch = Launch{Path: "/bin/sh", Args: []string{"sh", "-c", "exit 0"}, Mark: "LANJOBS_DIR=" + g.cfg.Dir}
-		if isLate {
-			a.deadlines.End = g.clock.Boot()
-		}
+		g.enforce(g.clock.Boot(), lastCheck)
+		g.clock = wokenClock{Clock: g.clock, slept: c.slept, heldUp: c.heldUp, awake: lastCheck}
 		g.held[a.x] = a
 		g.running++
 		g.run(a)
 		until(t, "ended", func() bool { g.mu.Lock(); defer g.mu.Unlock(); return a.exit != nil })
-		if !a.exit.Succeeded() || a.exit.Late != isLate {
-			t.Errorf("late %t: %+v", isLate, a.exit)
+		if !a.exit.Succeeded() || a.exit.Late != c.isLate {
+			t.Errorf("%s: %+v", c.name, a.exit)
 		}
 	}
 }

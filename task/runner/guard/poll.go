@@ -85,6 +85,7 @@ func (g *guard) watch(ctx context.Context) {
 func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, running bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.checkedAt = awake
 	next = now.Add(pollInterval)
 	g.sendChanges()
 	g.giveBackOverdue(now)
@@ -115,6 +116,13 @@ func (g *guard) enforce(now task.Boot, awake time.Duration) (next task.Boot, run
 	next = g.updateKillTimer(now, next)
 	g.watching = g.running > 0 || g.waiting != nil
 	return next, g.watching
+}
+
+// hasEndedLate reports whether a command whose end the guard sees now has outlived its lease, as it can right after a sleep. A guard that
+// was held up cannot tell, because the command may have ended long before. The caller holds mu.
+func (g *guard) hasEndedLate(a *attempt) bool {
+	wasHeldUp := g.clock.Awake()-g.checkedAt > pollGap
+	return !wasHeldUp && g.clock.Boot() >= a.deadlines.End
 }
 
 // flushAndSample regularly writes incomplete lines to the logs, and samples the tasks. It is separate from watch, so that a disk that hangs

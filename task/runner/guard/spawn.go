@@ -43,7 +43,7 @@ func (g *guard) execute(a *attempt) part {
 	defer g.mu.Unlock()
 	if a.done&partMain == 0 {
 		a.status = status
-		a.status.Late = g.clock.Boot() >= a.deadlines.End
+		a.status.Late = g.hasEndedLate(a)
 	}
 	if a.launch.Container == nil { // a stand-in does none of the work
 		a.meter.note(use)
