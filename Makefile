@@ -8,7 +8,7 @@ GOFLAGS_BUILD = -tags urfave_cli_no_docs -ldflags "-s -w -X main.version=$(VERSI
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
 PACKAGES = deb rpm
 DIST    = dist
-NFPM_VERSION = v2.48.0
+NFPM_VERSION = v2.49.2
 NFPM    = bin/nfpm-$(NFPM_VERSION)/nfpm
 BIOME_VERSION = 2.4.10
 BIOME   ?= bin/biome-$(BIOME_VERSION)/bin/biome
@@ -25,8 +25,6 @@ SIMULATED = ./node/clustertest ./node/leader ./node/leader/plan ./node/files/sto
 AT_ONCE ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 HALF_THE_CPUS = $(shell n=$$(nproc); echo $$((n > 1 ? n / 2 : 1)))
 export CGO_ENABLED ?= 0
-# An older Go fetches this version by itself. To use the installed one: make GOTOOLCHAIN=local
-export GOTOOLCHAIN := $(shell sed -n 's/^toolchain //p' go.mod)
 # The program needs this flag. All targets get it, so that they share what was compiled.
 export GOFLAGS += -trimpath
 # Compilers and simulations spend less time collecting garbage, and take more memory.
@@ -186,13 +184,7 @@ uninstall: ## remove what make install has put into PREFIX
 	@sh cli/packaging/install.sh uninstall "$(PREFIX)" "$(DESTDIR)"
 
 # The targets above use these.
-.PHONY: need-go lint-native vet-cross lint-web
-
-# Go fetches another version only from 1.21 on. An older one, such as that of Debian 12, would report errors in go.mod.
-build test test-slow test-all: need-go
-need-go:
-	@found=$$(GOTOOLCHAIN=local $(GO) version 2>/dev/null); case $$found in '' | *' go1.'?[.\ ]* | *' go1.1'?[.\ ]* | *' go1.20'[.\ ]*) \
-		echo "lanjobs needs Go 1.21 or later, but your PATH has $${found:-no Go}. Install it from https://go.dev/doc/install" >&2; exit 1;; esac
+.PHONY: lint-native vet-cross lint-web
 
 lint-native:
 	@files=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$files" || { echo "not formatted: $$files" >&2; exit 1; }

@@ -15,7 +15,7 @@ for_tasks='curl python3 procps util-linux podman runc busybox-static'
 for_wine='wine wine64 gcc-mingw-w64-x86-64-win32'
 for_interruptions="$for_network curl python3-numpy rsync"
 for_test="$for_tasks git rpm zsh ksh systemd ffmpeg"
-for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium npm make ninja-build parallel jq rpm perl time wget openssl zsh tcsh fish python3-numpy python3-pytest python3-requests python3-venv cron faketime strace rsync"
+for_e2e="$for_network $for_tasks exfatprogs exfat-fuse ffmpeg gcc libc6-dev chromium make ninja-build parallel jq rpm perl time wget openssl zsh tcsh fish python3-numpy python3-pytest python3-requests python3-venv cron faketime strace rsync"
 declare -A debian=(
 	[scripts]=shellcheck
 	[test]='make util-linux'
@@ -49,7 +49,7 @@ declare -A debian=(
 )
 other_ffmpeg='ffmpeg=9.0.*=gpl*'
 biome=biome=$(sed -n 's/^BIOME_VERSION = //p' Makefile)
-declare -A conda=([scripts]="actionlint ruff $biome" [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg [other-tools]=dask-jobqueue)
+declare -A conda=([scripts]="actionlint ruff $biome" [e2e]=nodejs=26 [programs]='ntfy powershell' [ffmpeg]=$other_ffmpeg [ffmpeg-all]=$other_ffmpeg [other-tools]=dask-jobqueue)
 
 # Each change plays other seeds. The commit's files choose them, so that a run can be repeated.
 first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
@@ -66,7 +66,7 @@ other_e2e() {
 	mapfile -t files < <(git grep -l '^//go:build.*e2e' -- '*_test.go' ':!cli/tests/e2e' | xargs grep -L '^//go:build.*mutants')
 	mapfile -t packages < <(dirname "${files[@]/#/./}" | sort -u)
 	names=$(sed -n 's/^func \(Test.*\)(.*testing\.T).*/^\1$/p' "${files[@]}" | paste -sd '|')
-	(cd "$work" && npm pack --silent axe-core@4.14.1 && tar xzf axe-core-*.tgz package/axe.min.js)
+	(cd "$work" && PATH=$conda_bin:$PATH npm pack --silent axe-core@4.14.2 && tar xzf axe-core-*.tgz package/axe.min.js)
 	LANJOBS_AXE=$work/package/axe.min.js "$GO" test -vet=off -tags e2e -p 1 "${packages[@]}" -run "$names"
 }
 
@@ -75,7 +75,7 @@ step-lint() { # gofmt, vet and staticcheck
 }
 
 step-vulnerabilities() { # govulncheck, with the Go project's database
-	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 . # with a version, so that its modules stay out of go.mod
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 . # with a version, so that its modules stay out of go.mod
 }
 
 step-scripts() { # actionlint, shellcheck, ruff, and the format of CSS and JavaScript

@@ -13,8 +13,7 @@ if ((!(0x$(</proc/self/personality) & no_random_addresses))) && setarch -R true 
 fi
 
 cd "$(dirname "$0")/.."
-GOTOOLCHAIN=$(sed -n 's/^toolchain //p' go.mod) # as in the Makefile
-export GOTOOLCHAIN LANJOBS_TESTS=${LANJOBS_TESTS:-long} RAPID_SEED=${RAPID_SEED:-0}
+export LANJOBS_TESTS=${LANJOBS_TESTS:-long} RAPID_SEED=${RAPID_SEED:-0}
 
 need=()
 command -v wine >/dev/null || need+=(wine wine64)
