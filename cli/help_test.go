@@ -25,7 +25,7 @@ func TestHelpNamesExistingMetrics(t *testing.T) {
 		t.Fatal(err)
 	}
 	exists := map[string]bool{}
-	for _, line := range strings.Split(strings.TrimSpace(string(list)), "\n") {
+	for line := range strings.SplitSeq(strings.TrimSpace(string(list)), "\n") {
 		name, kind, _ := strings.Cut(strings.TrimPrefix(line, "# TYPE "), " ")
 		if !strings.Contains(string(guide), "`"+name+"`") {
 			t.Errorf("%s does not list %s", page, name)

@@ -23,11 +23,12 @@ type helpPage struct {
 // helpPages returns all help that is written for people.
 func helpPages() (pages []helpPage) {
 	for _, r := range recipe.Views() {
-		text := r.Description
+		var text strings.Builder
+		text.WriteString(r.Description)
 		for _, p := range r.Params {
-			text += "\n" + p.Name + " " + p.Help
+			text.WriteString("\n" + p.Name + " " + p.Help)
 		}
-		pages = append(pages, helpPage{command: "lanjobs run " + r.Name + " --help", title: r.Description, text: text})
+		pages = append(pages, helpPage{command: "lanjobs run " + r.Name + " --help", title: r.Description, text: text.String()})
 	}
 	for _, name := range topicNames() {
 		text, _ := topic(name)

@@ -83,8 +83,8 @@ func (a *Alerts) Find(rule string, about task.Subject) *Alert {
 
 // find returns the index of the newest alert with the given rule and subject, or -1.
 func (a *Alerts) find(rule string, about task.Subject) int {
-	for i := len(a.List) - 1; i >= 0; i-- {
-		if al := a.List[i]; al.Rule == rule && al.Subject == about {
+	for i, al := range slices.Backward(a.List) {
+		if al.Rule == rule && al.Subject == about {
 			return i
 		}
 	}
@@ -213,7 +213,7 @@ func (c *SetAlert) open(s *State, i int) Result {
 			list = slices.Delete(list, oldest, oldest+1)
 		}
 		a.Opened++
-		al := &Alert{Alert: task.Alert{ID: "a" + itoa(int(a.Opened)), Rule: in.Rule, Subject: in.Subject, Since: in.Since}, Opened: s.Uptime}
+		al := &Alert{ID: "a" + itoa(int(a.Opened)), Rule: in.Rule, Subject: in.Subject, Since: in.Since, Opened: s.Uptime}
 		al.updateDetails(&in)
 		a.List, i = append(list, al), len(list)
 	}

@@ -5,6 +5,7 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"maps"
 	"path"
 	"path/filepath"
 	"strconv"
@@ -79,9 +80,7 @@ func TestTheLedgerIsPure(t *testing.T) {
 func TestPackageTaskIsPure(t *testing.T) {
 	allowed := map[string]string{"time": "lengths for others, and the Clock interface; the ledger uses lengths in messages alone", "encoding/hex": "long shard keys end in a hash",
 		"encoding/base32": "the id of a job that follows another", "hash/crc32": "tells two lists of cards apart", "path": "the target of a link; it is the same on all systems"}
-	for name, why := range allowedImports {
-		allowed[name] = why
-	}
+	maps.Copy(allowed, allowedImports)
 	fset := token.NewFileSet()
 	for _, f := range parse(t, fset, "../task") {
 		checkImports(t, fset, f, allowed)

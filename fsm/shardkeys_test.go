@@ -96,7 +96,7 @@ func TestKeysAreBounded(t *testing.T) {
 		t.Fatal(s.weight(), s.Keys.table.Span(), s.Keys.expiries.Len())
 	}
 	many := task.StageSpec{ShardKey: "k", Shards: maxKeys / 2}
-	if problem := s.checkSpaceForJob(&Spec{Spec: task.Spec{Stages: []task.StageSpec{many, many, {ShardKey: "k", Shards: 1}}}}); problem == nil {
+	if problem := s.checkSpaceForJob(&Spec{Stages: []task.StageSpec{many, many, {ShardKey: "k", Shards: 1}}}); problem == nil {
 		t.Error("more keys than are allowed")
 	}
 	for i := range 600 {

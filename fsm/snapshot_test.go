@@ -11,7 +11,6 @@ import (
 
 	"lanjobs/fsm/cow"
 	"lanjobs/task"
-	"lanjobs/task/format/wire"
 )
 
 // notStored lists the fields that a snapshot leaves out, with the reasons. Every other field below State must survive one.
@@ -209,7 +208,7 @@ func TestEveryFieldSurvivesASnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Decode would refuse the state, because its values do not fit each other.
-	got, c := New(), &snapshotCodec{Codec: wire.Codec{Data: data.Bytes()[len(snapshotMagic)+1:], Reading: true}}
+	got, c := New(), &snapshotCodec{Data: data.Bytes()[len(snapshotMagic)+1:], Reading: true}
 	if c.state(got); c.Err != nil {
 		t.Fatal(c.Err)
 	}

@@ -93,7 +93,7 @@ func (s *script) inStageText(st *task.StageSpec, text string) {
 		s.now = readingOfKey(st, text)
 		s.inText(text)
 	default:
-		s.calls = append(s.calls, call{Call: shell.Call{Words: []string{language}}, code: text, isPython: shell.IsPython(language)})
+		s.calls = append(s.calls, call{Words: []string{language}, code: text, isPython: shell.IsPython(language)})
 	}
 }
 
@@ -118,9 +118,9 @@ func (s *script) inCall(written shell.Call) {
 	if len(s.calls) >= maxCalls {
 		return
 	}
-	c := call{Call: shell.Call{Assigns: written.Assigns, Reads: task.Map(written.Reads, s.resolve), Writes: task.Map(written.Writes, s.resolve)}}
-	c.Words = s.unwrap(task.Map(written.Words, s.resolve))
-	c.Input = written.Input
+	c := call{Assigns: written.Assigns, Reads: task.Map(written.Reads, s.resolve), Writes: task.Map(written.Writes, s.resolve),
+		Words: s.unwrap(task.Map(written.Words, s.resolve)),
+		Input: written.Input}
 	if c.Input == shell.ScriptInput {
 		c.Input = s.now.input
 	}
@@ -181,7 +181,7 @@ func (s *script) textOf(c *call) string {
 			return ""
 		}
 		interpreter = first.Program
-		s.calls = append(s.calls, call{Call: shell.Call{Words: []string{interpreter}}})
+		s.calls = append(s.calls, call{Words: []string{interpreter}})
 	}
 	if shell.IsSh(interpreter) || listed(". source", interpreter) {
 		return text

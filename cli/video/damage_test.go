@@ -21,7 +21,7 @@ func TestHowMuchAWholeVideoMayLack(t *testing.T) {
 		{50, 0.4, 0.04, 600, true, false},
 		{3, 0.4, 0.04, 10, true, true},
 	} {
-		d := damage{losses: losses{step: c.step, length: c.length}}
+		d := damage{step: c.step, length: c.length}
 		for n := range c.holes {
 			from := float64(n) * c.length / float64(c.holes)
 			d.add(hole{span{from, from + c.seconds}, c.dropout})
@@ -33,7 +33,7 @@ func TestHowMuchAWholeVideoMayLack(t *testing.T) {
 }
 
 func TestAHoleWithTwoSignsCountsOnceAndTheWorstIsNamedFirst(t *testing.T) {
-	d := &damage{losses: losses{step: 0.04, length: 7200}}
+	d := &damage{step: 0.04, length: 7200}
 	d.add(hole{span: span{3723, 3730}}, hole{span: span{59.96, 60.2}})
 	d.add(hole{span: span{3725, 3733}})
 	mustSay(t, d, "10.2 seconds are missing, from 1:02:03.0 to 1:02:13.0, from 1:00.0 to 1:00.2")

@@ -4,7 +4,7 @@ import "testing"
 
 func TestOnlyQualityAndNameChangeAfterThePlan(t *testing.T) {
 	for s, want := range map[Settings]bool{{CRF: 20, Output: "b.mp4"}: true, {Output: "a.mkv"}: false, {Output: "a.mp4", Resolution: 720}: false} {
-		p := Plan{Asked: Settings{Output: "a.mp4"}, Encoding: words("-crf:v 0"), layout: layout{Container: mp4}}
+		p := Plan{Asked: Settings{Output: "a.mp4"}, Encoding: words("-crf:v 0"), Container: mp4}
 		if late, err := p.Update(s); late || (err == nil) != want || want && (p.Encoding[1] != "20" || p.Output != "b.mp4") {
 			t.Errorf("%+v: %v, %+v", s, err, p)
 		}

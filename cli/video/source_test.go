@@ -14,7 +14,7 @@ func steps(frames int) (times []int64) {
 }
 
 func streamOf(kind, codec string) stream {
-	return stream{Kind: kind, picture: picture{Codec: codec}, TimeBase: "1/1000"}
+	return stream{Kind: kind, Codec: codec, TimeBase: "1/1000"}
 }
 
 // frameBytes is the distance between the frames in the file of a clip.

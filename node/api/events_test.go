@@ -293,7 +293,7 @@ func TestStreamsOfAPlainWorkerHaveExactlyTheNewEvents(t *testing.T) {
 
 func TestEventCursorRoundTrip(t *testing.T) {
 	p := observe.Position{Index: 18231, N: 3}
-	q, h := &request{query: url.Values{"after": {p.String()}}}, eventHandlers{ledgerAccess: ledgerAccess{views: bare(t).api.views}}
+	q, h := &request{query: url.Values{"after": {p.String()}}}, eventHandlers{views: bare(t).api.views}
 	if got := h.filter(q).After; q.err != nil || got != p {
 		t.Errorf("%v %v", got, q.err)
 	}

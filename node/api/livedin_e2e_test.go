@@ -108,7 +108,7 @@ func TestLivedInListingsAtATerminal(t *testing.T) {
 	} {
 		screen := typed(line)
 		t.Logf("lanjobs %s\n%.2500s", line, screen)
-		for _, word := range strings.Fields(words) {
+		for word := range strings.FieldsSeq(words) {
 			if !strings.Contains(screen, word) || strings.Count(screen, "\n") > 40 {
 				t.Errorf("%s lacks or drowns %s", line, word)
 			}

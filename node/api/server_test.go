@@ -144,7 +144,7 @@ func FuzzRequests(f *testing.F) {
 		method, path, _ := strings.Cut(rt.pattern, " ")
 		path = strings.NewReplacer("{ref}", "transcode", "{stage}", "segments", "{n}", "3", "{k}", "1", "{id}", "t1").Replace(path)
 		f.Add(method, path, "", "{}", "")
-		for _, p := range strings.Fields(rt.params) {
+		for p := range strings.FieldsSeq(rt.params) {
 			if p != "follow" {
 				f.Add(method, path, p+"=1", "", "application/json")
 			}

@@ -46,7 +46,7 @@ func (h upgradeHandlers) start(ctx context.Context, q *request, b apitype.Upgrad
 	dry := q.flag("dry_run")
 	planned, err := h.look(q, func(v *view.View) (*apitype.UpgradeView, error) {
 		now := rollout.Of(v.State)
-		next := rollout.Upgrade{Upgrade: fsm.Upgrade{Version: c.Version, Programs: c.Programs}, Members: now.Members}
+		next := rollout.Upgrade{Version: c.Version, Programs: c.Programs, Members: now.Members}
 		c.By, c.Replaces = q.By, now.Version
 		for _, n := range v.Nodes.Members() {
 			if task.TooOld(n.Info.Level) {

@@ -136,7 +136,7 @@ func (r *classroom) join(pc *computer) {
 }
 
 func (pc *computer) entry() discovery.Peer {
-	return discovery.Peer{About: discovery.About{Name: string(pc.id)}, Addrs: []string{pc.host.Addr()}}
+	return discovery.Peer{Name: string(pc.id), Addrs: []string{pc.host.Addr()}}
 }
 
 // grow lets computers join until the classroom has that size, and waits until it is quiet.

@@ -70,7 +70,7 @@ func (a *fakeAPI) serveFilm() {
 	a.Reply(apitype.ListResults.At("jfilm"), func(*http.Request) apitype.List[apitype.ResultView] {
 		var list apitype.List[apitype.ResultView]
 		for name, content := range a.filmResults() {
-			file := apitype.ResultView{File: task.File{Name: name, Size: int64(len(content)), Sum: sumOf(content)}, Stage: "main", NodeName: "nas"}
+			file := apitype.ResultView{Name: name, Size: int64(len(content)), Sum: sumOf(content), Stage: "main", NodeName: "nas"}
 			if content != "unreachable" {
 				file.Copies = []string{"nas"}
 			}

@@ -247,7 +247,7 @@ func fileCellOf(job task.JobID, s *apitype.ShardItems, files []task.File) fileCe
 	shown := first(files, resultsPerRow)
 	query := url.Values{"stage": {s.Stage}, "shards": {strconv.Itoa(s.Shard)}}
 	return fileCell{More: len(files) - len(shown), All: withQuery("/jobs/"+string(job)+"/results", query), Shown: task.Map(shown, func(f task.File) *result {
-		return &result{ResultView: apitype.ResultView{File: f, Stage: s.Stage, Shard: s.Shard}, Job: job}
+		return &result{File: f, Stage: s.Stage, Shard: s.Shard, Job: job}
 	})}
 }
 

@@ -29,7 +29,7 @@ type visit struct {
 // handler returns an HTTP handler that calls f, and shows an error page if f has recorded an error.
 func (s *Site) handler(f func(*visit)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		v := &visit{Site: s, frame: frame{Now: s.clock.Wall(), Here: r.URL.RequestURI()}, w: w, r: r, query: r.URL.Query()}
+		v := &visit{Site: s, Now: s.clock.Wall(), Here: r.URL.RequestURI(), w: w, r: r, query: r.URL.Query()}
 		if c, err := r.Cookie(themeCookie); err == nil && (c.Value == "light" || c.Value == "dark") {
 			v.Theme = c.Value
 		}

@@ -34,7 +34,7 @@ func TestAnUpdateIsNotCalledARetry(t *testing.T) {
 		"0 shards, updated to the spec feb8e7646fdb": "The job was updated",
 		"2 shards, updated to the spec feb8e7646fdb": "The job was updated, and work runs again: 2 tasks",
 	} {
-		if got := say(namedEvent{Event: task.Event{Kind: task.EventJobRetry, Reason: reason}}); got != want {
+		if got := say(namedEvent{Kind: task.EventJobRetry, Reason: reason}); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -63,7 +63,7 @@ type stopRequest struct {
 
 // newAttempt returns a queued attempt for an assignment. It has default lease terms until the job spec arrives.
 func newAttempt(a task.Assignment) *attempt {
-	return &attempt{Assignment: a, lease: lease{ttl: a.FirstTTL, terms: task.DefaultLease(a.FirstTTL), lacksSpec: true}, writes: newWriteState(a.Checkpoint)}
+	return &attempt{Assignment: a, ttl: a.FirstTTL, terms: task.DefaultLease(a.FirstTTL), lacksSpec: true, writes: newWriteState(a.Checkpoint)}
 }
 
 // reattachedAttempt rebuilds the state of an attempt that was started before the node restarted. The job spec is not known yet, so the grace

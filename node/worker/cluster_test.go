@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"sync"
@@ -162,9 +163,7 @@ func (s *memStore) Put(records map[string][]byte) error {
 		return s.err
 	}
 	s.puts++
-	for k, v := range records {
-		s.data[k] = v
-	}
+	maps.Copy(s.data, records)
 	return nil
 }
 
@@ -181,9 +180,7 @@ func (s *memStore) All() (map[string][]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := map[string][]byte{}
-	for k, v := range s.data {
-		out[k] = v
-	}
+	maps.Copy(out, s.data)
 	return out, s.err
 }
 

@@ -369,9 +369,9 @@ func TestStopOrdersAtLeaseDeadlines(t *testing.T) {
 		{"at Kill", attempt{expiring: true, stop: stopRequest{requested: true}}, 30, task.StopLeaseLost, 0, true},
 		{"woke after Kill, never told", attempt{}, 100, task.StopFenced, 0, true},
 		{"killed already", attempt{killed: true}, 100, "", 0, false},
-		{"fenced already", attempt{lease: lease{fenced: true}}, 100, "", 0, false},
-		{"strict, not yet", attempt{lease: lease{failures: 2, terms: task.LeaseTerms{MaxRenewFailures: 3}}}, 1, "", 0, false},
-		{"strict", attempt{lease: lease{failures: 3, terms: task.LeaseTerms{MaxRenewFailures: 3, StopGrace: 5 * task.Second}}}, 1, task.StopLeaseLost, 5 * task.Second, true},
+		{"fenced already", attempt{fenced: true}, 100, "", 0, false},
+		{"strict, not yet", attempt{failures: 2, terms: task.LeaseTerms{MaxRenewFailures: 3}}, 1, "", 0, false},
+		{"strict", attempt{failures: 3, terms: task.LeaseTerms{MaxRenewFailures: 3, StopGrace: 5 * task.Second}}, 1, task.StopLeaseLost, 5 * task.Second, true},
 	} {
 		c.a.phase, c.a.deadlines = phaseRunning, d
 		reason, grace, act := c.a.stopForExpiry(at(c.now))

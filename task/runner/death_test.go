@@ -134,7 +134,7 @@ func (p *place) written() []task.Boot {
 func stampsIn(t *testing.T, path string) (out []task.Boot) {
 	t.Helper()
 	text := content(path)
-	for _, line := range strings.Fields(text[:strings.LastIndexByte(text, '\n')+1]) {
+	for line := range strings.FieldsSeq(text[:strings.LastIndexByte(text, '\n')+1]) {
 		n, err := strconv.ParseInt(line, 10, 64)
 		if err != nil {
 			t.Fatal(err)

@@ -80,7 +80,7 @@ func (pr *preparer) userWith(owner files.Owner) (string, error) {
 }
 
 func execRefusal(format string, args ...any) error {
-	return &workspace.Ended{Outcome: task.Outcome{End: task.EndStartFailed, Message: task.OneLine(fmt.Sprintf(format, args...))}}
+	return &workspace.Ended{End: task.EndStartFailed, Message: task.OneLine(fmt.Sprintf(format, args...))}
 }
 
 // explainForExec replaces the errors whose advice is for the author of a job. It returns other errors as they are.

@@ -45,7 +45,7 @@ func (s *shop) job(text, script string) *task.Spec {
 // store makes the machines know a job that was submitted a second ago. The kernel dates files by a clock that may lag behind.
 func (s *shop) store(spec *task.Spec) (submitted time.Time) {
 	submitted = time.Now().Add(-time.Second)
-	s.stored = append(s.stored, sent.Jobs{Spec: spec, Span: sent.Span{From: submitted}})
+	s.stored = append(s.stored, sent.Jobs{Spec: spec, From: submitted})
 	return submitted
 }
 

@@ -333,7 +333,7 @@ func (s *setups) judge(run *attempt) error {
 	case exit.Reason == task.StopTimeout:
 		o.Message = "it did not end within " + duration.Format(exit.Limit)
 	case exit.Reason != "": // a script that was told to stop has not finished, even if it exits with 0
-		return &workspace.Ended{Outcome: task.Outcome{End: exit.Reason.End(), Message: task.StoppedMessage(exit.Reason)}}
+		return &workspace.Ended{End: exit.Reason.End(), Message: task.StoppedMessage(exit.Reason)}
 	case exit.GuardDied:
 		return &workspace.Ended{Outcome: o}
 	case byRuntime:
@@ -343,8 +343,8 @@ func (s *setups) judge(run *attempt) error {
 	default:
 		o.Message = o.String() + o.Detail()
 	}
-	return &workspace.Ended{Outcome: task.Outcome{End: task.EndSetupFailed, Message: task.OneLine(o.Message), Lacks: o.Lacks,
-		Tail: r.cfg.Logs.Tail(run.x, task.MaxTailBytes)}}
+	return &workspace.Ended{End: task.EndSetupFailed, Message: task.OneLine(o.Message), Lacks: o.Lacks,
+		Tail: r.cfg.Logs.Tail(run.x, task.MaxTailBytes)}
 }
 
 // tellProgress tells the leader that an attempt waits for a setup script, and what that has printed last. It goes on until the returned

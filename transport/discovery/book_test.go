@@ -36,7 +36,7 @@ func TestBookFollowsTheHighestSession(t *testing.T) {
 	if b.Update("n", discovery.Peer{Session: session(4), Addrs: []string{"old:1"}}) {
 		t.Error("late news of an earlier session was taken")
 	}
-	b.Update("n", discovery.Peer{About: discovery.About{Name: "renamed"}, Session: session(5), Addrs: []string{"new:1"}})
+	b.Update("n", discovery.Peer{Name: "renamed", Session: session(5), Addrs: []string{"new:1"}})
 	if got := b.Lookup("n"); !slices.Equal(got, []string{"new:1"}) {
 		t.Errorf("Lookup: %v", got)
 	}
@@ -55,14 +55,14 @@ func TestBookOutlivesARestartAndSavesChangesOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &memBook{}
 		b := openBook(t, store)
-		p := discovery.Peer{About: discovery.About{Name: "n", Level: 2}, Session: session(1), Addrs: []string{"a:1"}}
+		p := discovery.Peer{Name: "n", Level: 2, Session: session(1), Addrs: []string{"a:1"}}
 		b.Update("n", p)
 		time.Sleep(time.Hour)
 		b.Update("n", p)
 		if store.saves != 1 {
 			t.Errorf("%d saves for one change", store.saves)
 		}
-		b.Update("n", discovery.Peer{About: discovery.About{Name: "n"}, Session: session(2)}) // this update has no addresses
+		b.Update("n", discovery.Peer{Name: "n", Session: session(2)}) // this update has no addresses
 		again := openBook(t, store)
 		if got := again.Lookup("n"); !slices.Equal(got, []string{"a:1"}) {
 			t.Errorf("after a restart: %v", got)

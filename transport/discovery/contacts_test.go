@@ -40,7 +40,7 @@ func TestContacts(t *testing.T) {
 			}
 			book.Update(idOf(n), discovery.Peer{About: about})
 		}
-		g := &discovery.Gossip{Config: discovery.Config{Self: idOf(c.self), Book: book}}
+		g := &discovery.Gossip{Self: idOf(c.self), Book: book}
 		if got := g.Contacts(); !slices.Equal(got, task.Map(c.want, idOf)) {
 			t.Errorf("%s: the contacts are %v, want %v", c.name, got, c.want)
 		}

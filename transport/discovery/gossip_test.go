@@ -26,7 +26,7 @@ func TestGossipFillsTheAddressBooks(t *testing.T) {
 			t.Fatalf("everybody knew everybody after %s", d)
 		}
 		p, ok := all[3].book.Peer("node-2")
-		want := discovery.Peer{About: discovery.About{Name: "node-2", Version: "v1", Level: 3, Voter: true}, Session: identity.Session{Counter: 1, Random: 2}, Addrs: []string{"10.0.0.2:7420"}, Seen: p.Seen}
+		want := discovery.Peer{Name: "node-2", Version: "v1", Level: 3, Voter: true, Session: identity.Session{Counter: 1, Random: 2}, Addrs: []string{"10.0.0.2:7420"}, Seen: p.Seen}
 		if !ok || fmt.Sprint(p) != fmt.Sprint(want) {
 			t.Errorf("book says %+v, not %+v", p, want)
 		}

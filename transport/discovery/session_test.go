@@ -9,7 +9,7 @@ import (
 func TestMetadataAlwaysFitsItsLimit(t *testing.T) {
 	long := netip.MustParseAddrPort("[2001:db8:1111:2222:3333:4444:5555:6666]:65535")
 	m := nodeMeta{
-		About: About{Name: strings.Repeat("ü", 100), Version: strings.Repeat("v", 100), Level: 65535, Voter: true, Votes: true, Generation: 7<<32 | 9},
+		Name: strings.Repeat("ü", 100), Version: strings.Repeat("v", 100), Level: 65535, Voter: true, Votes: true, Generation: 7<<32 | 9,
 		Addrs: []netip.AddrPort{long, long, long, long, long, long},
 
 		Tunnels: []netip.AddrPort{long, long, long}, VPN: true,
@@ -30,7 +30,7 @@ func TestMetadataAlwaysFitsItsLimit(t *testing.T) {
 }
 
 func FuzzDecodeMeta(f *testing.F) {
-	f.Add(nodeMeta{About: About{Name: "n"}, Addrs: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:7420")}}.encode())
+	f.Add(nodeMeta{Name: "n", Addrs: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.1:7420")}}.encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if m, err := decodeMeta(b); err == nil && len(m.encode()) > maxMeta {
 			t.Errorf("%d bytes", len(m.encode()))

@@ -21,7 +21,7 @@ func TestStalledHandshakeNamesLargePackets(t *testing.T) {
 		dial := func(ctx context.Context, _ string) (net.Conn, error) {
 			return n.Host("new").Dial(ctx, "member", "cluster")
 		}
-		m := &member{Config: Config{Net: dial, Clock: memnet.NewClock()}, addr: "10.0.0.1:7420"}
+		m := &member{Net: dial, Clock: memnet.NewClock(), addr: "10.0.0.1:7420"}
 		_, err := m.connect(t.Context(), nil)
 		if p, ok := errors.AsType[*task.Problem](err); !ok || !strings.Contains(p.Hint, "large packets") {
 			t.Errorf("got %#v, want a hint about large packets", err)

@@ -94,7 +94,7 @@ func (t *Transport) testify(rpc raft.RPC, req *raft.AppendEntriesRequest) bool {
 // answerWithTestimony refuses a request, and describes this node's history after a prefix. The node must have a witness.
 func (t *Transport) answerWithTestimony(rpc raft.RPC, prefix string) {
 	testimony, err := (*t.witness.Load()).Testify()
-	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{Addr: append([]byte(prefix), testimony...)}}, err)
+	rpc.Respond(&raft.AppendEntriesResponse{Addr: append([]byte(prefix), testimony...)}, err)
 }
 
 // heldTimeout replaces Raft's timeouts while it must not stand for election. An only voter asks nobody, so no request could be held back.

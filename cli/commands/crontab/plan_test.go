@@ -21,7 +21,7 @@ type house struct {
 }
 
 func newHouse() *house {
-	return &house{specs: map[string]*task.Spec{}, target: target{cron: cron{path: "/bin"}, machine: "nas", user: "anna", home: "/home/anna", zone: "Europe/Berlin"}}
+	return &house{specs: map[string]*task.Spec{}, path: "/bin", machine: "nas", user: "anna", home: "/home/anna", zone: "Europe/Berlin"}
 }
 
 func (h *house) add(crontab string) plan {

@@ -15,6 +15,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"rsc.io/qr"
@@ -195,11 +196,11 @@ func drawQR(out *screen.Stream, code *qr.Code) (lines []string) {
 	const border = 2
 	blocks := map[[2]bool]string{{true, true}: "█", {true, false}: "▀", {false, true}: "▄", {false, false}: " "}
 	for y := -border; y < code.Size+border; y += 2 {
-		line := ""
+		var line strings.Builder
 		for x := -border; x < code.Size+border; x++ {
-			line += blocks[[2]bool{code.Black(x, y), code.Black(x, y+1)}]
+			line.WriteString(blocks[[2]bool{code.Black(x, y), code.Black(x, y+1)}])
 		}
-		lines = append(lines, out.Paint(blackOnWhite, line))
+		lines = append(lines, out.Paint(blackOnWhite, line.String()))
 	}
 	return lines
 }

@@ -79,7 +79,7 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 	if !o.Table && !o.Records {
 		return p.printText(row.Output)
 	}
-	ended := follow.Ended{Record: follow.Record{State: task.ShardPending.String()}}
+	ended := follow.Ended{State: task.ShardPending.String()}
 	if row.Output != nil {
 		if err := json.Unmarshal(row.Output.Facts, &ended); err != nil {
 			return fmt.Errorf("the record of --sync cannot be read: %w", err)

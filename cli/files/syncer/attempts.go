@@ -90,7 +90,7 @@ func (r *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
 // putNote stores the note of a job.
 func (r *manifest) putNote(job task.JobID, note jobNote) {
 	text := strings.Join([]string{note.work, note.inputs, note.version}, " ")
-	r.put(entry{snapshot: snapshot{path: jobNotePrefix + string(job)}, state: stateWork, note: text})
+	r.put(entry{path: jobNotePrefix + string(job), state: stateWork, note: text})
 }
 
 // forgetVersion makes the next checkRetries compare a job again, even if the job has not changed.

@@ -247,7 +247,7 @@ func (t *entrySearch) claimOutdated(ctx context.Context, done *doneIndex, files 
 		if len(sums) == 0 || !sums[there.checksum(ctx)] {
 			continue
 		}
-		result := snapshot{path: t.paths.rel(there.path), Stamp: Stamp{Size: there.Size}, sum: there.sum}
+		result := snapshot{path: t.paths.rel(there.path), Size: there.Size, sum: there.sum}
 		isListed := func(e *entry) bool {
 			return slices.ContainsFunc(t.paths.resultsAt(result.path, e), func(c snapshot) bool { return c.sum == result.sum })
 		}
@@ -294,7 +294,7 @@ func (t *entrySearch) renamedResults(ctx context.Context, e *entry, files []*fil
 // reuse gives the item a finished entry that is copied from e, with the given results. It deletes e if that is in this manifest, is no longer an
 // item, and has no other result left on disk.
 func (t *entrySearch) reuse(e *entry, results []snapshot) {
-	taken := entry{snapshot: snapshot{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum}, state: stateDone, work: e.work, output: e.output}
+	taken := entry{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum, state: stateDone, work: e.work, output: e.output}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
 	taken.results = task.Map(results, t.scanner.tagResult)

@@ -69,7 +69,7 @@ func (n *InputNotes) IsReport(name string) (is, wasInput bool) {
 // NoteOutput records that a file holds output of command. If the file was an input until now, DigestOf keeps using its last checksum as an input,
 // because dropping it would change the digest.
 func (n *InputNotes) NoteOutput(command string, out Output) {
-	e := entry{snapshot: snapshot{path: out.Name}, state: statePrinted, work: command, note: string(out.Sum)}
+	e := entry{path: out.Name, state: statePrinted, work: command, note: string(out.Sum)}
 	old := n.store.manifest.lookup(out.Name, statePrinted)
 	if old.appliesTo(command) || old != nil && command == anyCommand {
 		e.sum = old.sum
@@ -89,7 +89,7 @@ func (n *InputNotes) NoteOutput(command string, out Output) {
 // their content, because other output may equal an input by chance.
 func (n *InputNotes) NotePrinted(command string, table task.Sum) error {
 	if table != "" && !n.store.manifest.lookup(string(table), stateTable).appliesTo(command) {
-		n.store.manifest.put(entry{snapshot: snapshot{path: string(table)}, state: stateTable, work: command})
+		n.store.manifest.put(entry{path: string(table), state: stateTable, work: command})
 	}
 	return n.store.save()
 }
@@ -98,7 +98,7 @@ func (n *InputNotes) NotePrinted(command string, table task.Sum) error {
 // write could still keep its mtime.
 func (n *InputNotes) SharedSum(ctx context.Context, path string) (task.Sum, error) {
 	stamp, err := StampOf(path)
-	e := entry{snapshot: snapshot{path: n.paths.rel(path), Stamp: stamp}, state: stateShared}
+	e := entry{path: n.paths.rel(path), Stamp: stamp, state: stateShared}
 	if old := n.store.manifest.entries[e.key()]; err == nil && old != nil && old.Stamp == stamp {
 		return old.sum, nil
 	}
@@ -122,7 +122,7 @@ func (n *InputNotes) DigestOf(in Inputs) string {
 	for _, name := range in.Own {
 		input := n.store.manifest.lookup(name, stateInput)
 		if input != nil && n.store.manifest.lookup(name, stateRetired) == nil {
-			n.store.manifest.put(entry{snapshot: snapshot{path: name, sum: input.sum}, state: stateRetired})
+			n.store.manifest.put(entry{path: name, sum: input.sum, state: stateRetired})
 		}
 	}
 	sums := map[string]task.Sum{}
@@ -143,7 +143,7 @@ func (n *InputNotes) DigestOf(in Inputs) string {
 	for name, sum := range in.Sums {
 		sums[name] = sum
 		if old := n.store.manifest.lookup(name, stateInput); !old.appliesTo(in.Command) || old.sum != sum {
-			n.store.manifest.put(entry{snapshot: snapshot{path: name, sum: sum}, state: stateInput, work: in.Command})
+			n.store.manifest.put(entry{path: name, sum: sum, state: stateInput, work: in.Command})
 		}
 	}
 	var text []byte

@@ -46,7 +46,7 @@ func TestOnlyTheSameCommandsOwnOutputIsLeftOut(t *testing.T) {
 		f.Inputs.NoteOutput("prep", Output{"new.dat", "1"})
 		f.Inputs.NoteOutput("prep", Output{Name: "log"})
 		f.Inputs.NoteOutput(anyCommand, Output{"report", "2"})
-		f.store.manifest.put(entry{snapshot: snapshot{path: "of-0.8.0"}, state: statePrinted})
+		f.store.manifest.put(entry{path: "of-0.8.0", state: statePrinted})
 		w.must(f.Inputs.NotePrinted("prep", "3"))
 	})
 	for _, c := range []struct {

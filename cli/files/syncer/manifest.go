@@ -71,17 +71,17 @@ func (r *manifest) get(path string) entry {
 	if e := r.entries[path]; e != nil {
 		return *e
 	}
-	return entry{snapshot: snapshot{path: path}, state: stateNew}
+	return entry{path: path, state: stateNew}
 }
 
 // lookup returns the bookkeeping entry with a path and a state, or nil. The entry is not a copy.
 func (r *manifest) lookup(path string, s state) *entry {
-	return r.entries[(&entry{snapshot: snapshot{path: path}, state: s}).key()]
+	return r.entries[(&entry{path: path, state: s}).key()]
 }
 
 // drop deletes a bookkeeping entry, as lookup returns it, by putting a tombstone.
 func (r *manifest) drop(e entry) {
-	r.put(entry{snapshot: snapshot{path: e.path}, state: e.state, note: tombstone})
+	r.put(entry{path: e.path, state: e.state, note: tombstone})
 }
 
 // apply stores e in the in-memory map, or deletes its key if e is a deletion. Unlike put, it queues nothing for save.
@@ -100,7 +100,7 @@ func (r *manifest) put(e entry) {
 }
 
 // remove deletes the entry of the source at path.
-func (r *manifest) remove(path string) { r.put(entry{snapshot: snapshot{path: path}, state: stateNew}) }
+func (r *manifest) remove(path string) { r.put(entry{path: path, state: stateNew}) }
 
 // save writes the unsaved entries to disk and fsyncs them. It appends to the file, or rewrites the file if that is missing or damaged, or if about a
 // third of its lines are outdated.

@@ -10,11 +10,11 @@ import (
 func TestManifestOfVersion1Opens(t *testing.T) {
 	want := []entry{
 		{snapshot: snapshot{"../in/a\t\n\"é\xff.png", Stamp{1, -2, 3}, "aa"}, state: stateDone, work: "w", results: []snapshot{{"a.txt", Stamp{4, 5, 6}, "bb"}}},
-		{snapshot: snapshot{path: "b"}, state: stateSent, work: "w", job: "j1", appliedWork: []string{"v", "w"}, results: []snapshot{{path: "b"}}, oldResults: []snapshot{{path: "old"}}},
-		{snapshot: snapshot{path: "c"}, state: stateFailed},
-		{snapshot: snapshot{path: "c"}, state: stateShared},
-		{snapshot: snapshot{path: "d"}, state: stateNew, note: "n"},
-		{snapshot: snapshot{path: "../in"}, state: stateFolder, note: "2"},
+		{path: "b", state: stateSent, work: "w", job: "j1", appliedWork: []string{"v", "w"}, results: []snapshot{{path: "b"}}, oldResults: []snapshot{{path: "old"}}},
+		{path: "c", state: stateFailed},
+		{path: "c", state: stateShared},
+		{path: "d", state: stateNew, note: "n"},
+		{path: "../in", state: stateFolder, note: "2"},
 	}
 	wantRecord(t, "testdata/record-1", want)
 }
@@ -25,7 +25,7 @@ func TestManifestOfVersion2Opens(t *testing.T) {
 	wantRecord(t, "testdata/record-2", []entry{
 		{snapshot: snapshot{".lanjobs-sync/r.2", Stamp{1, 2, 3}, "aa"}, state: stateDone, work: "w", results: []snapshot{{"a.txt", Stamp{4, 0, 6}, "bb"}},
 			shard: 7, output: &outputRef{pack: "k.w.1.answers", offset: 8, facts: 9, stdout: 10, stderr: 11, check: 12, partial: true}},
-		{snapshot: snapshot{path: ".lanjobs-sync/s"}, state: stateSent, work: "w", job: "j1", shard: 5},
+		{path: ".lanjobs-sync/s", state: stateSent, work: "w", job: "j1", shard: 5},
 		{snapshot: file, state: stateInput},
 		{snapshot: file, state: statePrinted},
 		{snapshot: file, state: stateRetired},
@@ -37,8 +37,8 @@ func TestManifestOfVersion2Opens(t *testing.T) {
 // Users have such files, so testdata/record-attempts never changes.
 func TestManifestWithAttemptsOpens(t *testing.T) {
 	wantRecord(t, "testdata/record-attempts", []entry{
-		{snapshot: snapshot{path: "a"}, state: stateDone, work: "w", last: attempt{job: "j1", fence: 71, source: 36}},
-		{snapshot: snapshot{path: jobNotePrefix + "j1"}, state: stateWork, note: "w inputs version"},
+		{path: "a", state: stateDone, work: "w", last: attempt{job: "j1", fence: 71, source: 36}},
+		{path: jobNotePrefix + "j1", state: stateWork, note: "w inputs version"},
 	})
 }
 

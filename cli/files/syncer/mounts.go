@@ -165,7 +165,7 @@ func (c *mountCheck) checkSourceDisk(dir string, m *manifest) error {
 		return err
 	}
 	_ = file.Close()
-	now := entry{snapshot: snapshot{path: c.paths.rel(dir)}, state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
+	now := entry{path: c.paths.rel(dir), state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
 	old := m.entries[now.key()]
 	empty := isEmpty(dir)
 	if empty && (c.mounts.missingMount(dir) != "" || c.mounts.wasSwapped(dir, old, &now)) {

@@ -50,7 +50,7 @@ func (pl *planner) claimOutside(ctx context.Context, item Item, results []destin
 			continue
 		}
 		e := pl.manifest.get(r.source)
-		e.oldResults = append(slices.Clip(e.oldResults), snapshot{path: r.path, Stamp: Stamp{Size: r.Size}, sum: made.Sum})
+		e.oldResults = append(slices.Clip(e.oldResults), snapshot{path: r.path, Size: r.Size, sum: made.Sum})
 		pl.manifest.put(e)
 		pl.owners.byResult.add(r.path, pl.manifest.entries[e.path])
 		results[i].origin, claimed = ours, true

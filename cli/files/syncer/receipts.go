@@ -19,7 +19,7 @@ type Receipt struct {
 
 // snapshot returns the receipt's size and checksum as a snapshot of the file at path.
 func (r Receipt) snapshot(path string) snapshot {
-	return snapshot{path: path, Stamp: Stamp{Size: r.Size}, sum: r.Sum}
+	return snapshot{path: path, Size: r.Size, sum: r.Sum}
 }
 
 // receiptAt calls ReceiptAt if that is set, and returns the zero Receipt otherwise.
@@ -99,7 +99,7 @@ func (e *entry) acceptInPlace(result snapshot) {
 	otherResults := slices.DeleteFunc(slices.Clone(e.results), isSource)
 	e.oldResults = withoutAny(e.allResults(), otherResults)
 	e.results = append(otherResults, result)
-	e.snapshot = snapshot{path: e.path, Stamp: Stamp{Size: result.Size}, sum: result.sum} // without a date, so the plan reads it once
+	e.snapshot = snapshot{path: e.path, Size: result.Size, sum: result.sum} // without a date, so the plan reads it once
 	e.appliedWork = sortedSet(e.appliedWork, []string{e.work})
 	e.state = stateDone
 	e.stopped = ""

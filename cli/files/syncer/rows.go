@@ -97,7 +97,7 @@ type listStamp struct {
 }
 
 // noFiles is the stamp of a row without files. An empty source may have an empty result, but no row is empty.
-var noFiles = listStamp{Stamp: Stamp{Size: 1}}
+var noFiles = listStamp{Size: 1}
 
 // stampOfRow returns the combined stamp of all input files of a row.
 func (sc *scanner) stampOfRow(r *Row) listStamp {

@@ -244,7 +244,7 @@ func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
 
 // recordWorkAlias stores Line.Unnamed for Line.Work in the manifest, so that a later run recognises the same work after its folders were renamed.
 func (r *syncRun) recordWorkAlias(line *Line) {
-	e := entry{snapshot: snapshot{path: line.Work}, state: stateWork, note: line.Unnamed}
+	e := entry{path: line.Work, state: stateWork, note: line.Unnamed}
 	if old := r.manifest.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
 		r.manifest.put(e)
 	}

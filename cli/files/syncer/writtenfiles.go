@@ -64,7 +64,7 @@ const unconfirmedWork = "unsure"
 func (w *WrittenFiles) MayWrite(paths []string) {
 	for _, path := range paths {
 		old := w.manifest.lookup(w.paths.rel(path), stateWritten)
-		e := entry{snapshot: snapshot{path: w.paths.rel(path)}, state: stateWritten, note: mayBeWriting}
+		e := entry{path: w.paths.rel(path), state: stateWritten, note: mayBeWriting}
 		switch {
 		case old != nil && old.note == mayBeWriting:
 			continue

@@ -144,7 +144,7 @@ func (r *Results) keepOthers(ctx context.Context, root *os.Root, folder string) 
 		if isOwn || ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return r.keep(file, &arrival{ResultView: apitype.ResultView{File: task.File{Name: name}}, into: r.Into})
+		return r.keep(file, &arrival{Name: name, into: r.Into})
 	})
 }
 

@@ -34,7 +34,7 @@ func TestMacFlushesOnceBeforeItConfirmsDownloads(t *testing.T) {
 	var results []apitype.ResultView
 	for i := range 300 {
 		name := fmt.Sprintf("%d/%d.out", i%30, i)
-		results = append(results, apitype.ResultView{Stage: "main", File: task.File{Name: name, Size: int64(len(name)), Sum: filestore.SumOfText(name)}})
+		results = append(results, apitype.ResultView{Stage: "main", Name: name, Size: int64(len(name)), Sum: filestore.SumOfText(name)})
 	}
 	results[0].Name, results[1].Name = "there", "known"
 	results[1].DeliveredTo = "elsewhere"

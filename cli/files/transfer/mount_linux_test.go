@@ -15,7 +15,6 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/files/filestore"
-	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest/tier"
@@ -43,7 +42,7 @@ func TestNoResultLandsBeneathItsShare(t *testing.T) {
 	r := &Results{Call: call, Job: "j1", Into: filepath.Join(point, "not", "yet")}
 	r.RememberMount()
 	deliver := func() error {
-		result := apitype.ResultView{Stage: "main", File: task.File{Name: "a", Size: 3, Sum: filestore.SumOfText("new")}}
+		result := apitype.ResultView{Stage: "main", Name: "a", Size: 3, Sum: filestore.SumOfText("new")}
 		return r.copyAll(t.Context(), []apitype.ResultView{result}, map[string]bool{})
 	}
 

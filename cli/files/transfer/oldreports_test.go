@@ -39,7 +39,7 @@ func TestOldReportsAreThoseThatATaskWouldHaveWritten(t *testing.T) {
 		job := &apitype.JobView{Stages: []apitype.StageView{{Shards: apitype.Counts{Total: 2}}}}
 		var list []apitype.ResultView
 		for shard, name := range c.written {
-			list = append(list, apitype.ResultView{File: task.File{Name: name}, Stage: "main", Shard: shard, Report: true})
+			list = append(list, apitype.ResultView{Name: name, Stage: "main", Shard: shard, Report: true})
 		}
 		if got := strings.Join(r.oldReports(job, list), " "); got != c.want {
 			t.Errorf("%s, after the shards wrote %q: the old reports are %q, want %q", c.pattern, c.written, got, c.want)

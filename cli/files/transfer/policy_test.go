@@ -75,7 +75,7 @@ func (h *home) kept() (texts []string) {
 }
 
 func resultOf(name, text string) apitype.ResultView {
-	return apitype.ResultView{Stage: "main", File: task.File{Name: name, Size: int64(len(text)), Sum: filestore.SumOfText(text)}}
+	return apitype.ResultView{Stage: "main", Name: name, Size: int64(len(text)), Sum: filestore.SumOfText(text)}
 }
 
 // job is one command whose task writes the file out.

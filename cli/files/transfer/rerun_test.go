@@ -45,7 +45,7 @@ func newRerun(t *testing.T) *rerun {
 
 func (r *rerun) succeed(content string) error {
 	r.content = content
-	frame := apitype.ResultView{Stage: "main", File: task.File{Name: "frame", Size: int64(len(content)), Sum: filestore.SumOfText(content)}}
+	frame := apitype.ResultView{Stage: "main", Name: "frame", Size: int64(len(content)), Sum: filestore.SumOfText(content)}
 	return r.copyAll(r.t.Context(), []apitype.ResultView{frame}, map[string]bool{})
 }
 

@@ -59,10 +59,10 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 		return syncer.Digest(look)
 	}
 	var patterns []string
-	var commands string
+	var commands strings.Builder
 	for _, st := range spec.Stages {
 		patterns = slices.Concat(patterns, st.Results, st.Reports)
-		commands += st.Run + strings.Join(st.Command, " ")
+		commands.WriteString(st.Run + strings.Join(st.Command, " "))
 	}
 	list := origin.ListIn(origin.Of(spec).File)
 	isNoInput := func(f task.File) bool {
@@ -73,7 +73,7 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 			return true
 		}
 		isListOrItem := isList || slices.ContainsFunc(patterns, matches)
-		return isListOrItem && !strings.Contains(commands, f.Name)
+		return isListOrItem && !strings.Contains(commands.String(), f.Name)
 	}
 	bare := *spec
 	bare.Files = slices.DeleteFunc(slices.Clone(spec.Files), isNoInput)

@@ -38,7 +38,7 @@ func TestResultOfAStoppedTaskReplacesNoInput(t *testing.T) {
 		if err := os.WriteFile(path, []byte("whole"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		result := apitype.ResultView{Stage: "main", Stopped: c.stopped, File: task.File{Name: c.name, Size: 3, Sum: filestore.SumOfText("cut")}}
+		result := apitype.ResultView{Stage: "main", Stopped: c.stopped, Name: c.name, Size: 3, Sum: filestore.SumOfText("cut")}
 		api := &apitest.Fake{}
 		api.HandleRaw(apitype.DownloadResult.Request, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "cut") })
 		api.Reply(apitype.MarkDelivered, func(*http.Request) apitype.JobView { return apitype.JobView{} })

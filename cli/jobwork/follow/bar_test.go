@@ -39,7 +39,7 @@ func terminal(columns int, env ...string) (*screen.Screen, *strings.Builder) {
 }
 
 func TestBarFitsEveryWindow(t *testing.T) {
-	p := progress{Counts: apitype.Counts{Total: 300, Succeeded: 150, Running: 6, Failed: 1}, time: "about 3m left", machines: []string{"mini", "nas"}}
+	p := progress{Total: 300, Succeeded: 150, Running: 6, Failed: 1, time: "about 3m left", machines: []string{"mini", "nas"}}
 	for columns, want := range map[int]string{
 		100: "████████████×▒░░░░░░░░░░  150/300 done · 6 running · 1 failed · about 3m left · on mini, nas",
 		50:  "████×▒░░  150/300 done · 1 failed · about 3m left",

@@ -16,7 +16,7 @@ func TestLinesWaitForTheirTurn(t *testing.T) {
 	}
 	var got []string
 	for _, item := range []string{"north", "unlisted", "west", "west", "up", "south"} {
-		got = append(got, itemsOf(turns.add(itemLine{Record: Record{Item: item}})))
+		got = append(got, itemsOf(turns.add(itemLine{Item: item})))
 	}
 	got = append(got, itemsOf(turns.rest()))
 	if want := []string{"", "unlisted", "west north", "west", "", "", "south up"}; !slices.Equal(got, want) {

@@ -29,7 +29,7 @@ func TestChangedKeys(t *testing.T) {
 		{"run: one", "run: one # more", ""},
 	} {
 		got := ChangedKeys(load(file), load(strings.Replace(file, c.from, c.to, 1)))
-		for _, key := range strings.Fields(c.want) {
+		for key := range strings.FieldsSeq(c.want) {
 			if !slices.Contains(got, key) {
 				t.Errorf("%s: %q lacks %s", c.to, got, key)
 			}

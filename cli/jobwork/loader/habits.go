@@ -38,21 +38,21 @@ func (l *Loader) retypeExtra(o *Operands, extra []string) error {
 		files := append([]string{values[input]}, extra...)
 		delete(values, input)
 		var flags []string
-		var lost string
+		var lost strings.Builder
 		for _, p := range results { // all files would get the same result
 			switch name := values[p.Name]; {
 			case name == "":
 			case l.mayMeanFolder(name) && flags == nil:
 				flags = []string{"--into", name}
 			default:
-				lost += " The line below lacks " + p.Name + ", which names one result."
+				lost.WriteString(" The line below lacks " + p.Name + ", which names one result.")
 			}
 			delete(values, p.Name)
 		}
 		shell := paste.ShellOf(c.Machine.GOOS)
 		line := shell.Join(c.Retype(slices.Concat(flags, []string{job}, pairs(values))...)) + " " + input + `="$f"`
 		loop := report.Typing(report.EachInput, shell.ForEach(files, line))
-		return c.Usage("unexpected operand %q: %s takes one %s.%s\n%s%s", extra[0], job, input, lost, exit.Indent, loop)
+		return c.Usage("unexpected operand %q: %s takes one %s.%s\n%s%s", extra[0], job, input, lost.String(), exit.Indent, loop)
 	}
 	mayNameResult := len(extra) == 1 && len(results) == 1 && filepath.Ext(extra[0]) != ""
 	if !mayNameResult || values[results[0].Name] != "" {

@@ -147,7 +147,7 @@ func (l *Library) Survey() jobfile.Survey {
 
 // Outline returns the job with a stand-in for the videos.
 func (l *Library) Outline() *task.Spec {
-	return l.job([]recipe.Video{{File: task.File{Name: jobfile.StandIn}}})
+	return l.job([]recipe.Video{{Name: jobfile.StandIn}})
 }
 
 // Load returns the job for some of the videos.

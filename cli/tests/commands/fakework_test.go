@@ -146,9 +146,9 @@ func calendar(b *fakeMachine) {
 		{Name: "nightly-backup", State: "active", When: "every day at 03:00 Europe/Berlin", Queue: "default", Priority: 50, By: "anna", Created: at(72 * time.Hour),
 			Machine: "nas", Command: "restic backup …", Steps: []apitype.StepView{{Stage: "main", Script: "restic backup\nrestic forget"}},
 			Schedule: legacy.ShowSchedule(&task.Schedule{Cron: "0 3 * * *", Timezone: "Europe/Berlin", Overlap: task.OverlapSkip, Missed: task.MissedOnce, MissedWithin: 6 * task.Hour}),
-			Next:     []apitype.OccurrenceView{next(0), next(1)}, Last: ptr(next(-1)), Fired: 2, Missed: 1,
-			Runs: []apitype.RunView{{ID: "j7jw01", State: task.JobPending, ScheduledFor: ptr(night.AddDate(0, 0, -1))},
-				{ID: "j7hz00", State: task.JobSucceeded, ScheduledFor: ptr(night.AddDate(0, 0, -2)), Started: ptr(night.AddDate(0, 0, -2)), Ended: ptr(night.AddDate(0, 0, -2).Add(250 * time.Second))}}},
+			Next:     []apitype.OccurrenceView{next(0), next(1)}, Last: new(next(-1)), Fired: 2, Missed: 1,
+			Runs: []apitype.RunView{{ID: "j7jw01", State: task.JobPending, ScheduledFor: new(night.AddDate(0, 0, -1))},
+				{ID: "j7hz00", State: task.JobSucceeded, ScheduledFor: new(night.AddDate(0, 0, -2)), Started: new(night.AddDate(0, 0, -2)), Ended: new(night.AddDate(0, 0, -2).Add(250 * time.Second))}}},
 		{Name: "once", State: "over", When: "once at 2026-11-28 12:00:00 UTC", Queue: "default", Priority: 50, Created: at(72 * time.Hour), Fired: 1,
 			Schedule: legacy.ShowSchedule(&task.Schedule{At: "2026-11-28T12:00:00", Timezone: "UTC", Overlap: task.OverlapSkip, Missed: task.MissedSkip}), Next: []apitype.OccurrenceView{}, Runs: []apitype.RunView{},
 			Note: "has no further runs"},
@@ -157,7 +157,7 @@ func calendar(b *fakeMachine) {
 	}
 	b.api.queues = []apitype.QueueView{
 		{Name: "default", State: "open", Balance: task.BalanceLeastLoaded, Active: 2, Jobs: 1},
-		{Name: "video", State: "full", Max: 6, Balance: task.BalanceConsistentHash, Active: 6, Pending: 3, Backoff: 1, Jobs: 1, OldestSeconds: ptr(252.0), By: "anna"},
+		{Name: "video", State: "full", Max: 6, Balance: task.BalanceConsistentHash, Active: 6, Pending: 3, Backoff: 1, Jobs: 1, OldestSeconds: new(252.0), By: "anna"},
 		{Name: "low", State: "paused", Max: 1, Balance: task.BalanceRoundRobin, Note: "lanjobs queue resume low"},
 	}
 	b.api.dead = []apitype.DeadGroup{
@@ -165,15 +165,15 @@ func calendar(b *fakeMachine) {
 		{Job: "j7k2xz", Name: "score", Stage: "main", Error: "timed out", Count: 1, Shards: "99", Example: 99, Node: "mini-1", Retry: "lanjobs retry j7k2xz/main/99"},
 	}
 	score := b.api.find("score")
-	score.view.Schedule, score.view.ScheduledFor = "weekly-score", ptr(at(time.Hour))
-	score.view.P50Seconds, score.view.P99Seconds, score.view.SuggestedTimeout = ptr(42.0), ptr(65.0), ptr(150.0)
+	score.view.Schedule, score.view.ScheduledFor = "weekly-score", new(at(time.Hour))
+	score.view.P50Seconds, score.view.P99Seconds, score.view.SuggestedTimeout = new(42.0), new(65.0), new(150.0)
 	score.view.Stages[0].TimeoutSeconds = 86400
-	score.view.Stages[0].P50Seconds, score.view.Stages[0].P99Seconds, score.view.Stages[0].SuggestedTimeout = ptr(42.0), ptr(65.0), ptr(150.0)
+	score.view.Stages[0].P50Seconds, score.view.Stages[0].P99Seconds, score.view.Stages[0].SuggestedTimeout = new(42.0), new(65.0), new(150.0)
 	video := b.api.find("transcode")
-	video.view.P50Seconds, video.view.P99Seconds, video.view.SuggestedTimeout = ptr(42.0), ptr(65.0), ptr(150.0)
-	video.view.Stages[1].P50Seconds, video.view.Stages[1].P99Seconds, video.view.Stages[1].SuggestedTimeout = ptr(42.0), ptr(65.0), ptr(150.0)
+	video.view.P50Seconds, video.view.P99Seconds, video.view.SuggestedTimeout = new(42.0), new(65.0), new(150.0)
+	video.view.Stages[1].P50Seconds, video.view.Stages[1].P99Seconds, video.view.Stages[1].SuggestedTimeout = new(42.0), new(65.0), new(150.0)
 	video.view.Stages[1].TimeoutSeconds = 3 * 3600
-	video.view.Ahead, video.view.Beside = ptr(2), ptr(1)
+	video.view.Ahead, video.view.Beside = new(2), new(1)
 	video.shards[0].Skipped = "j7h2aa"
 	for i := range video.shards {
 		video.shards[i].Range = &task.ShardRange{Start: int64(i) * 100, End: int64(i+1) * 100}

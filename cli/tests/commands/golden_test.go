@@ -59,7 +59,8 @@ func said(t *testing.T, key, have string) {
 	}
 }
 
-func ptr[T any](v T) *T { return &v }
+//go:fix inline
+func ptr[T any](v T) *T { return new(v) }
 
 // home gives a fake machine a cluster with four machines and three jobs.
 func home(b *fakeMachine) {
@@ -68,25 +69,25 @@ func home(b *fakeMachine) {
 	b.api.view.Health, b.api.view.Term, b.api.view.Voters, b.api.view.Survives = "healthy", 7, 3, 1
 	b.api.view.Nodes = []apitype.NodeView{
 		{ID: "n1", Name: "mini-1", Role: "leader", State: "ready", OS: "darwin", Arch: "arm64", CPUs: 8, Slots: 8, Version: "1.4.0", Running: 3,
-			Load: &task.Load{CPU: 2.1}, SeenSeconds: ptr(1.0), Labels: []task.KV{{Name: "ssd", Value: "true"}}, Addresses: []string{"192.168.1.5:7420"}},
+			Load: &task.Load{CPU: 2.1}, SeenSeconds: new(1.0), Labels: []task.KV{{Name: "ssd", Value: "true"}}, Addresses: []string{"192.168.1.5:7420"}},
 		{ID: "n2", Name: "mini-2", Role: "voter", State: "silent", OS: "darwin", Arch: "arm64", CPUs: 8, Slots: 8, Version: "1.4.0",
-			Load: &task.Load{CPU: 1}, SeenSeconds: ptr(240.0), Note: "asleep since 12:01?", Since: ptr(at(4 * time.Minute))},
+			Load: &task.Load{CPU: 1}, SeenSeconds: new(240.0), Note: "asleep since 12:01?", Since: new(at(4 * time.Minute))},
 		{ID: "n3", Name: "nas", Role: "voter", State: "ready", OS: "linux", Arch: "amd64", CPUs: 4, Slots: 4, Version: "1.4.0", Running: 2,
 			Rules: apitype.RulesView{RefuseQueues: []string{"gpu", "video"}, RunAs: "tasks", AllowUsers: []string{"anna"}, Inhibit: "never", ReservePercent: 50},
-			Load:  &task.Load{CPU: 0.7}, SeenSeconds: ptr(2.0)},
+			Load:  &task.Load{CPU: 0.7}, SeenSeconds: new(2.0)},
 		{ID: "n4", Name: "pc-win", Role: "worker", State: "draining", OS: "windows", Arch: "amd64", CPUs: 16, Slots: 16, Version: "1.4.0", Running: 1,
-			Load: &task.Load{CPU: 0.1}, SeenSeconds: ptr(3.0), Labels: []task.KV{{Name: "gpu", Value: "true"}}},
+			Load: &task.Load{CPU: 0.1}, SeenSeconds: new(3.0), Labels: []task.KV{{Name: "gpu", Value: "true"}}},
 	}
 	b.api.jobs = []*fakeJob{
 		{view: apitype.JobView{ID: "j7jw01", Name: "nightly-backup", State: task.JobPending, Queue: "default", Priority: 50, Submitted: at(12 * time.Second), AgeSeconds: 12,
 			Shards: apitype.Counts{Total: 1, Pending: 1}, Note: "no machine: node=nas is full (2/2)",
 			Stages: []apitype.StageView{{Name: "main", State: "open", Shards: apitype.Counts{Total: 1, Pending: 1}}}}, logs: map[string]string{}, running: map[string]bool{}},
 		{view: apitype.JobView{ID: "j7k2xz", Name: "score", State: task.JobFailed, Queue: "default", Priority: 50, Submitted: at(time.Hour), AgeSeconds: 3700, By: "anna",
-			Started: ptr(at(time.Hour)), Ended: ptr(at(10 * time.Minute)), Key: "score-2026-11", Labels: []task.KV{{Name: "team", Value: "a"}},
+			Started: new(at(time.Hour)), Ended: new(at(10 * time.Minute)), Key: "score-2026-11", Labels: []task.KV{{Name: "team", Value: "a"}},
 			Shards: apitype.Counts{Total: 100, Succeeded: 97, Failed: 3},
 			Stages: []apitype.StageView{{Name: "main", State: "failed", Shards: apitype.Counts{Total: 100, Succeeded: 97, Failed: 3}}}}, logs: map[string]string{}, running: map[string]bool{}},
-		{view: apitype.JobView{ID: "j7k3q9", Name: "transcode", State: task.JobRunning, Queue: "video", Priority: 60, Submitted: at(252 * time.Second), AgeSeconds: 252, LeftSeconds: ptr(185.0),
-			Started: ptr(at(250 * time.Second)), Shards: apitype.Counts{Total: 26, Succeeded: 15, Running: 6, Pending: 4, Backoff: 1, Waiting: 1},
+		{view: apitype.JobView{ID: "j7k3q9", Name: "transcode", State: task.JobRunning, Queue: "video", Priority: 60, Submitted: at(252 * time.Second), AgeSeconds: 252, LeftSeconds: new(185.0),
+			Started: new(at(250 * time.Second)), Shards: apitype.Counts{Total: 26, Succeeded: 15, Running: 6, Pending: 4, Backoff: 1, Waiting: 1},
 			Stages: []apitype.StageView{
 				{Name: "init", State: "succeeded", Shards: apitype.Counts{Total: 1, Succeeded: 1}},
 				{Name: "segments", State: "open", Needs: []string{"init"}, Parallelism: 6, Shards: apitype.Counts{Total: 24, Succeeded: 14, Running: 6, Pending: 4, Backoff: 1}},
@@ -97,10 +98,10 @@ func home(b *fakeMachine) {
 		s := apitype.ShardView{Stage: "segments", Shard: i, State: "succeeded", Attempts: 5, Attempt: 1, NodeName: []string{"nas", "mini-1"}[i%2]}
 		switch {
 		case i == 9:
-			s.State, s.NodeName, s.Attempt, s.LeaseSeconds, s.CheckpointSeq, s.CheckpointAge, s.Progress = "running", "nas", 2, ptr(281.0), 3, ptr(8.0), "30%"
+			s.State, s.NodeName, s.Attempt, s.LeaseSeconds, s.CheckpointSeq, s.CheckpointAge, s.Progress = "running", "nas", 2, new(281.0), 3, new(8.0), "30%"
 			s.Fence, s.Execution = 18231, "xe2f"
 		case i == 13:
-			s.State, s.Failures, s.NodeName, s.CheckpointSeq, s.RetrySeconds, s.Last = "backoff", 2, "", 1, ptr(18.0), "exit 1 on pc-win"
+			s.State, s.Failures, s.NodeName, s.CheckpointSeq, s.RetrySeconds, s.Last = "backoff", 2, "", 1, new(18.0), "exit 1 on pc-win"
 		case i > 19:
 			s.State, s.NodeName, s.Attempt, s.Why = "pending", "", 0, "parallelism 6 reached"
 		}
@@ -110,7 +111,7 @@ func home(b *fakeMachine) {
 		{Stage: "segments", Shard: 9, Attempt: 1, NodeName: "mini-2", Fence: 18200, Execution: "xe1k", State: "lease_expired", Seconds: 301, Reason: "lease was not renewed"},
 		{Stage: "segments", Shard: 9, Attempt: 2, NodeName: "nas", Fence: 18231, Execution: "xe2f", State: "running", Seconds: 19}}
 	video.shards[13].History = []apitype.AttemptView{{Stage: "segments", Shard: 13, Attempt: 1, NodeName: "pc-win", Fence: 18205, Execution: "xe1p", State: "failed",
-		Counted: true, Seconds: 3, ExitCode: ptr(1), Reason: "exit 1", Tail: "frame 12\nout of range\x1b[31m\n"}}
+		Counted: true, Seconds: 3, ExitCode: new(1), Reason: "exit 1", Tail: "frame 12\nout of range\x1b[31m\n"}}
 	b.api.why = []apitype.WhyView{{Stage: "main", Shards: "0", Node: "nas", Why: "is full (2/2)", Fix: "wait, or serve --slots"},
 		{Stage: "main", Shards: "0", Node: "pc-win", Why: "node=nas does not hold", Fix: "another placement.require"}}
 	b.api.tokens = []apitype.TokenView{{ID: "t1", LeftSeconds: 1800, UsesLeft: 1, By: "anna"}, {ID: "t2", LeftSeconds: 90, UsesLeft: 3, Worker: true}}

@@ -34,8 +34,8 @@ func measured(t *testing.T) *fakeMachine {
 	b.env["NO_COLOR"] = "1"
 	b.api.leases[0].Fence = runningFence
 	b.api.find("transcode").view.Stages[1].TimeoutSeconds = 300
-	b.api.facts = []apitype.LiveView{{Fence: runningFence, Phase: task.PhaseRunning, Folder: "/srv/work", Pid: 4711, CPUSeconds: ptr(75.0),
-		MemoryBytes: 120 << 20, OutputAgeSeconds: ptr(9.0), MemoryLimitMB: 20, TimeoutLeftSeconds: ptr(48.0)}}
+	b.api.facts = []apitype.LiveView{{Fence: runningFence, Phase: task.PhaseRunning, Folder: "/srv/work", Pid: 4711, CPUSeconds: new(75.0),
+		MemoryBytes: 120 << 20, OutputAgeSeconds: new(9.0), MemoryLimitMB: 20, TimeoutLeftSeconds: new(48.0)}}
 	return b
 }
 

@@ -75,7 +75,7 @@ func TestJoinDiscoversClusters(t *testing.T) {
 	b.up = false
 	b.expect(exit.Unreachable, "join")
 	b.says()
-	home := discovery.Found{Announcement: discovery.Announcement{Cluster: "home", Node: "mini-1", Version: "1.4.0", CA: "3f9a7c2100000000"}, Addr: "192.168.1.5:7420"}
+	home := discovery.Found{Cluster: "home", Node: "mini-1", Version: "1.4.0", CA: "3f9a7c2100000000", Addr: "192.168.1.5:7420"}
 	b.found = []discovery.Found{home}
 	b.expect(exit.BadUsage, "join")
 	b.says()
@@ -112,8 +112,8 @@ func TestJoinLooksForTheClusterOfItsToken(t *testing.T) {
 	b.up = false
 	token := identity.NewJoinToken(identity.Fingerprint{0x3f, 0x9a, 0x7c, 0x21, 1, 2, 3, 4, 5})
 	b.found = []discovery.Found{
-		{Announcement: discovery.Announcement{Cluster: "garage", Node: "x", CA: "1111111111111111"}, Addr: "192.168.1.9:7420"},
-		{Announcement: discovery.Announcement{Cluster: "home", Node: "mini-1", CA: "3f9a7c2101020304"}, Addr: "192.168.1.5:7420"},
+		{Cluster: "garage", Node: "x", CA: "1111111111111111", Addr: "192.168.1.9:7420"},
+		{Cluster: "home", Node: "mini-1", CA: "3f9a7c2101020304", Addr: "192.168.1.5:7420"},
 	}
 	b.expect(exit.Done, "join", "--token", token.String())
 	if len(b.joined) == 0 || b.joined[0] != "192.168.1.5:7420" {

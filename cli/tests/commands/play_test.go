@@ -23,7 +23,7 @@ func (f *fakeAPI) begin(j *fakeJob) {
 	if j.view.State.Final() {
 		return
 	}
-	j.view.State, j.view.Started = task.JobRunning, ptr(j.view.Submitted)
+	j.view.State, j.view.Started = task.JobRunning, new(j.view.Submitted)
 	for i := range j.view.Stages {
 		st := &j.view.Stages[i]
 		n := st.Shards.Total
@@ -48,7 +48,7 @@ func (f *fakeAPI) end(j *fakeJob, bad int) {
 		clear(j.running)
 		return
 	}
-	j.view.State, j.view.Ended, j.view.LeftSeconds = task.JobSucceeded, ptr(j.view.Submitted.Add(time.Second)), nil
+	j.view.State, j.view.Ended, j.view.LeftSeconds = task.JobSucceeded, new(j.view.Submitted.Add(time.Second)), nil
 	j.view.Shards = apitype.Counts{Total: j.view.Shards.Total, Succeeded: j.view.Shards.Total}
 	for i := range j.view.Stages {
 		st := &j.view.Stages[i]

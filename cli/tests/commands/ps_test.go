@@ -18,8 +18,8 @@ func atWork(b *fakeMachine) {
 	add := func(node int, job task.JobID, name string, shard apitype.ShardView) *apitype.LeaseView {
 		n := b.api.view.Nodes[node]
 		shard.Stage, shard.Shard, shard.Attempt, shard.Node, shard.NodeName = "main", len(b.api.leases), 1, n.ID, n.Name
-		shard.State, shard.LeaseSeconds = "running", ptr(78.0)
-		b.api.leases = append(b.api.leases, apitype.LeaseView{Job: job, JobName: name, ShardView: shard, By: "anna@mini-1", ElapsedSeconds: ptr(252.0)})
+		shard.State, shard.LeaseSeconds = "running", new(78.0)
+		b.api.leases = append(b.api.leases, apitype.LeaseView{Job: job, JobName: name, ShardView: shard, By: "anna@mini-1", ElapsedSeconds: new(252.0)})
 		return &b.api.leases[len(b.api.leases)-1]
 	}
 	add(2, "j7k3q9", "transcode", apitype.ShardView{Item: "in/\x1b[31mred\n100%s/" + strings.Repeat("long ", 9) + ".mov", Progress: "30%"})
@@ -28,7 +28,7 @@ func atWork(b *fakeMachine) {
 	add(0, "j7k2xz", "score", apitype.ShardView{Range: &task.ShardRange{Start: 100, End: 200}})
 	add(0, "j7h2aa", "short", apitype.ShardView{}).Queued = true
 	add(0, "j7h2aa", "short", apitype.ShardView{}).Queued = true
-	add(3, "j7h2ab", "train", apitype.ShardView{FrozenSeconds: ptr(5.0)})
+	add(3, "j7h2ab", "train", apitype.ShardView{FrozenSeconds: new(5.0)})
 }
 
 func TestGoldenPs(t *testing.T) {

@@ -215,8 +215,8 @@ func grow(v reflect.Value) reflect.Value {
 func setAll(v reflect.Value) {
 	switch {
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			setAll(grow(v.Field(i)))
+		for _, field := range v.Fields() {
+			setAll(grow(field))
 		}
 	case v.Kind() == reflect.String:
 		v.SetString("x")

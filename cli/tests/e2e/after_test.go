@@ -56,7 +56,7 @@ func TestProcSourcesWithoutSha256sum(t *testing.T) {
 	if err := os.Symlink("share", filepath.Join(bin, "src")); err != nil {
 		t.Fatal(err)
 	}
-	for _, tool := range strings.Fields("shasum sh xargs awk find wc tr sort cat cut") {
+	for tool := range strings.FieldsSeq("shasum sh xargs awk find wc tr sort cat cut") {
 		path, err := exec.LookPath(tool)
 		if err != nil {
 			t.Skipf("the test needs %s", tool)
@@ -65,7 +65,7 @@ func TestProcSourcesWithoutSha256sum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, name := range strings.Fields("a b c d e f g h") {
+	for name := range strings.FieldsSeq("a b c d e f g h") {
 		l.Write(filepath.Join(bin, "src", name+".go"), "package "+name+"\n")
 	}
 	if err := os.WriteFile(filepath.Join(bin, "go"), []byte("#!/bin/sh\necho '"+bin+"'\n"), 0o755); err != nil {

@@ -27,7 +27,7 @@ func filmDesk(t *testing.T, s source) *harness.Desk {
 // line returns the values with which the recipe encodes a source quickly, well, and in parts of one second.
 func (s source) line() []string {
 	line := []string{"./" + s.in, "output=" + s.out}
-	for _, value := range strings.Fields(s.values + " preset=veryfast crf=10 part=1s") {
+	for value := range strings.FieldsSeq(s.values + " preset=veryfast crf=10 part=1s") {
 		name, _, _ := strings.Cut(value, "=")
 		if !slices.ContainsFunc(line, func(given string) bool { return strings.HasPrefix(given, name+"=") }) {
 			line = append(line, value)

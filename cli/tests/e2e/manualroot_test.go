@@ -48,7 +48,7 @@ func TestNetInstallGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 	mini.run("mkdir src go; cd src; tar -x --no-same-permissions", string(sources), 0)
-	mini.run("cat >~/go/go; chmod +x ~/go/go", "#!/bin/sh\ncase $1 in build) install -D /mnt/lanjobs bin/lanjobs;; *) echo go version go1.27.3;; esac\n", 0)
+	mini.run("cat >~/go/go; chmod +x ~/go/go", "#!/bin/sh\ninstall -D /mnt/lanjobs bin/lanjobs\n", 0)
 	mini.paste("PATH=~/go:$PATH\n"+example("sudo make install"), 0)
 	mini.run("lanjobs service status; test -s /usr/local/share/man/man1/lanjobs.1", "", 0)
 

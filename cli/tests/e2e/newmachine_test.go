@@ -40,7 +40,7 @@ func newMachine(l *harness.Lab, n int, tools string) *newcomer {
 	if os.Geteuid() == 0 {
 		m.check(os.Chown(m.home, unprivileged, unprivileged))
 	}
-	for _, tool := range strings.Fields(tools) {
+	for tool := range strings.FieldsSeq(tools) {
 		name, program, renamed := strings.Cut(tool, "=")
 		if !renamed {
 			program = name

@@ -34,7 +34,7 @@ cp greet.py "$(python3 -c 'import sys, site; assert sys.prefix != sys.base_prefi
 		}
 	}
 	ran, _ := os.ReadFile(runs)
-	for _, name := range strings.Fields(string(ran)) {
+	for name := range strings.FieldsSeq(string(ran)) {
 		if strings.Count(string(ran), name) != 1 {
 			t.Errorf("the script ran on %q", ran)
 		}

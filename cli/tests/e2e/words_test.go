@@ -63,7 +63,7 @@ func TestProcTaskEnvironment(t *testing.T) {
 	id := l.Submit(n, "name: env\nrun: |\n  echo \"PATH=$PATH|HOME=$HOME|LANG=$LANG|UMASK=$(umask)|PWD=$(pwd)|DIR=$LANJOBS_DIR\"\n")
 	l.Ends(n, id, task.JobSucceeded, 20*time.Second)
 	got := map[string]string{}
-	for _, kv := range strings.Split(l.Must(n, "logs", id), "|") {
+	for kv := range strings.SplitSeq(l.Must(n, "logs", id), "|") {
 		name, value, _ := strings.Cut(kv, "=")
 		got[name] = value
 	}

@@ -101,11 +101,12 @@ func (w *Network) Deafen(n *Member) { w.Filter(n, "type filter hook input priori
 func (w *Network) Mute(n *Member)   { w.Filter(n, "type filter hook output priority 0; policy drop;") }
 
 func (w *Network) Filter(n *Member, chains ...string) {
-	rules := "add table inet cut;"
+	var rules strings.Builder
+	rules.WriteString("add table inet cut;")
 	for i, c := range chains {
-		rules += fmt.Sprintf("add chain inet cut c%d { %s };", i, c)
+		rules.WriteString(fmt.Sprintf("add chain inet cut c%d { %s };", i, c))
 	}
-	w.Must("ip", "netns", "exec", n.Space, "nft", rules)
+	w.Must("ip", "netns", "exec", n.Space, "nft", rules.String())
 }
 
 func (w *Network) Heal(n *Member) { w.removeTable(n, "cut") }

@@ -12,7 +12,7 @@ func TestShortListHasOneRowForEachFrequentSchedule(t *testing.T) {
 	var lines []*line
 	add := func(f family, values, runs int) {
 		for range values {
-			lines = append(lines, &line{lineKey: lineKey{family: f}, count: runs, latest: &fsm.Job{Spec: &fsm.Spec{}}})
+			lines = append(lines, &line{family: f, count: runs, latest: &fsm.Job{Spec: &fsm.Spec{}}})
 		}
 	}
 	add(family{name: "announce", schedule: "announce"}, 100, 1)

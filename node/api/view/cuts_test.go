@@ -14,7 +14,7 @@ import (
 // withCuts returns the view of a cluster whose machines are named by letters. Each of the cuts has two letters.
 func withCuts(voting, standbys string, cuts ...string) *View {
 	v := &View{State: fsm.New(), members: map[task.NodeID]Member{}, leader: "c"}
-	for _, name := range strings.Split(voting+standbys, "") {
+	for name := range strings.SplitSeq(voting+standbys, "") {
 		m := Member{ID: task.NodeID(name), Role: RoleStandby}
 		if strings.Contains(voting, name) {
 			m.Role = RoleVoter

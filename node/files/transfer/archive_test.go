@@ -42,7 +42,7 @@ func TestManySmallFilesTravelFromAnArchiveToAnAttempt(t *testing.T) {
 		for i := range filestore.MaxGroup + 40 {
 			e := named(fmt.Sprint("text ", i))
 			entries = append(entries, e)
-			l.inputs.Inputs = append(l.inputs.Inputs, transport.FileInput{File: task.File{Name: fmt.Sprint(i), Size: int64(len(e.content)), Sum: task.Sum(e.name)}})
+			l.inputs.Inputs = append(l.inputs.Inputs, transport.FileInput{Name: fmt.Sprint(i), Size: int64(len(e.content)), Sum: task.Sum(e.name)})
 		}
 		whole := archiveOf(t, entries...)
 		// The first upload breaks within the third file, so the second finds whole files and a part of one.

@@ -257,7 +257,7 @@ func (l *lan) offer() string {
 	check(l.t, os.WriteFile(filepath.Join(dir, "film"), []byte(film), 0o600))
 	home, err := l.machines["a"].Offer(apitype.OfferBody{Dir: dir, Names: []string{"film"}})
 	check(l.t, err)
-	l.inputs = transport.FileInputsReply{Home: home, Inputs: []transport.FileInput{{File: task.File{Name: "film"}, Keepers: []task.NodeID{"a"}}}}
+	l.inputs = transport.FileInputsReply{Home: home, Inputs: []transport.FileInput{{Name: "film", Keepers: []task.NodeID{"a"}}}}
 	return filepath.Join(dir, "film")
 }
 

@@ -15,7 +15,7 @@ import (
 const progressEvery = 500 * time.Millisecond
 
 // errMoved ends an attempt whose shard the leader wants on another machine.
-var errMoved error = &workspace.Ended{Outcome: task.Outcome{End: task.EndMoved}}
+var errMoved error = &workspace.Ended{End: task.EndMoved}
 
 // watch reports the progress of an attempt's file transfer to the leader until done is called. It cancels the returned context if the attempt
 // loses its lease, or is to move. download is nil unless the attempt fetches the inputs that it needs to start.

@@ -102,8 +102,8 @@ func (r *Room) admit(ctx context.Context, w *workspace.Workspace, inputs int64, 
 		})
 		switch {
 		case b.sole && inputs == 0 && len(w.Results) > 0 && d.room+d.floor < min(d.floor/2, lastBytes):
-			return &workspace.Ended{Outcome: task.Outcome{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedDisk}, Message: fmt.Sprintf(
-				"the data disk of %s is nearly full, and jobs need their %s of files there. Free space, or use a larger disk (--data-dir)", r.Name(r.Self), task.Bytes(r.store.Size()))}}
+			return &workspace.Ended{End: task.EndStartFailed, Lacks: task.Need{Kind: task.NeedDisk}, Message: fmt.Sprintf(
+				"the data disk of %s is nearly full, and jobs need their %s of files there. Free space, or use a larger disk (--data-dir)", r.Name(r.Self), task.Bytes(r.store.Size()))}
 		case booked:
 			m.say("")
 			return nil

@@ -51,7 +51,7 @@ func TestLogBackupPrefersHighUptime(t *testing.T) {
 	away(true, 1)
 	away(false, 48)
 	away(true, 1)
-	if got := copies.LogBackup(s, func(id task.NodeID) copies.Report { return copies.Report{Load: task.Load{DiskFreeMB: 9000 * len(id)}} }, "a", "", false); got != "c" {
+	if got := copies.LogBackup(s, func(id task.NodeID) copies.Report { return copies.Report{DiskFreeMB: 9000 * len(id)} }, "a", "", false); got != "c" {
 		t.Errorf("%q, which was away for two days", got)
 	}
 }
@@ -74,9 +74,9 @@ func TestNoMachineGetsTheCopiesOfAll(t *testing.T) {
 	s := fsm.New()
 	load := func(id task.NodeID) copies.Report {
 		if id == "m0" {
-			return copies.Report{Load: task.Load{DiskFreeMB: 900_000}}
+			return copies.Report{DiskFreeMB: 900_000}
 		}
-		return copies.Report{Load: task.Load{DiskFreeMB: 9000}}
+		return copies.Report{DiskFreeMB: 9000}
 	}
 	backups := map[task.NodeID]task.NodeID{}
 	for i := range 100 {

@@ -148,7 +148,7 @@ func (f *Finder) look(ctx context.Context, limit time.Duration) {
 		cards = append(cards, more[:min(len(more), task.MaxGPUs)]...)
 	}
 	if mb := f.system.AppleMB; mb > 0 { // macOS lets the GPU use about two thirds of the memory
-		add([]card{{GPU: task.GPU{Vendor: task.GPUApple, ID: "0", Name: "Apple silicon", MemoryMB: mb / 3 * 2}}}, nil)
+		add([]card{{Vendor: task.GPUApple, ID: "0", Name: "Apple silicon", MemoryMB: mb / 3 * 2}}, nil)
 	} else {
 		output, failure := f.askSMI(ctx, limit)
 		nvidia, err := nvidiaCards(output, failure, f.system.MemoryMB)

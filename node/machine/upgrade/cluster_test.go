@@ -54,7 +54,7 @@ type program struct {
 }
 
 func good(version string) program {
-	return program{About: upgrade.About{Version: version, Level: fsm.Level, OS: "linux", Arch: "amd64"}}
+	return program{Version: version, Level: fsm.Level, OS: "linux", Arch: "amd64"}
 }
 
 func readProgram(path string) (p program, err error) {

@@ -123,7 +123,7 @@ func (a *Admission) welcome(csr string, info task.NodeInfo, addrs []string) (*jo
 	if reply.Cert, err = ca.Issue(csr, info.ID); err != nil {
 		return nil, err
 	}
-	a.Met(info.ID, discovery.Peer{About: discovery.About{Name: info.Name, Version: info.Version, Voter: info.Voter}, Addrs: addrs, Seen: a.Clock.Wall()})
+	a.Met(info.ID, discovery.Peer{Name: info.Name, Version: info.Version, Voter: info.Voter, Addrs: addrs, Seen: a.Clock.Wall()})
 	reply.Members = a.Addresses(info.ID)
 	return reply, nil
 }

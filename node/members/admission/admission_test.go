@@ -25,7 +25,7 @@ func TestOnlyMembersMayRejoin(t *testing.T) {
 	s := fsm.New()
 	s.ApplyEntry(1, &fsm.Entry{Commands: []fsm.Command{&fsm.InitCluster{ID: "c", Name: "home"}, &fsm.AdmitNode{Node: "in", Name: "in"}, &fsm.AdmitNode{Node: "out", Name: "out"},
 		&fsm.SetNode{Node: "out", Action: fsm.NodeRemove}}})
-	a := &Admission{Config: Config{Ledger: copyOfLedger{s}}}
+	a := &Admission{Ledger: copyOfLedger{s}}
 	for _, c := range []struct{ from, id task.NodeID }{{"out", "new"}, {"stranger", "new"}, {"in", "in"}, {"in", "out"}} {
 		if _, err := a.Rejoin(t.Context(), c.from, &transport.RejoinRequest{Info: task.NodeInfo{ID: c.id}}); err == nil || errors.Is(err, task.ErrInvalid) || errors.Is(err, task.ErrNoLeader) {
 			t.Errorf("%s may be %s: %v", c.from, c.id, err)

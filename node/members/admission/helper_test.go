@@ -171,8 +171,8 @@ func (l *pairingLAN) joinAs(name, from, peer string) *stranger {
 	}
 	return l.stranger(i.NodeID, func(ctx context.Context, s *stranger) {
 		grant, err := join.Pair(ctx, join.PairConfig{Show: s.show, Say: s.say,
-			Config: join.Config{Peer: peer, Identity: i, Clock: l.clock, Net: l.from(from),
-				Info: task.NodeInfo{ID: i.NodeID, Name: name, OS: "windows", Arch: "amd64", Version: "1.4.0", Voter: true}}})
+			Peer: peer, Identity: i, Clock: l.clock, Net: l.from(from),
+			Info: task.NodeInfo{ID: i.NodeID, Name: name, OS: "windows", Arch: "amd64", Version: "1.4.0", Voter: true}})
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.grant, s.err = grant, err

@@ -21,7 +21,7 @@ func (l *pairingLAN) login(name, role, peer string) *stranger {
 	dial := l.from("laptop")
 	return l.stranger("", func(ctx context.Context, s *stranger) {
 		access, err := join.LoginByCode(ctx, join.CodeLogin{Version: "1.4.0", Show: s.show, Say: s.say,
-			LoginConfig: join.LoginConfig{Peer: peer, Name: name, Role: role, Clock: l.clock, Net: dial},
+			Peer: peer, Name: name, Role: role, Clock: l.clock, Net: dial,
 			Approved: func(g join.PairGrant) {
 				s.mu.Lock()
 				defer s.mu.Unlock()

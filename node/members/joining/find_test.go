@@ -24,7 +24,7 @@ func TestNodeLabel(t *testing.T) {
 
 func TestMemberAt(t *testing.T) {
 	at := func(node, addr string) discovery.Found {
-		return discovery.Found{Announcement: discovery.Announcement{Node: node}, Addr: addr}
+		return discovery.Found{Node: node, Addr: addr}
 	}
 	found := []discovery.Found{at("mini-1", "192.168.1.5:7420"), at("nas", "192.168.1.6:8000"), at("two", "192.168.1.7:7420"), at("two", "192.168.1.8:7420"), at("six", "[fd00::1]:7420")}
 	for _, c := range []struct{ label, port, want string }{

@@ -163,7 +163,7 @@ func (j *joiner) settle(reply *join.Reply) (cluster string, err error) {
 	}
 	return reply.Cluster.Name, local.ReplaceNode(j.cfg.DataDir, j.self, s, func(store *local.Store) error {
 		for _, m := range reply.Members {
-			if err := store.Book().Save(m.ID, discovery.Peer{About: discovery.About{Name: m.Name}, Addrs: m.Addrs}); err != nil {
+			if err := store.Book().Save(m.ID, discovery.Peer{Name: m.Name, Addrs: m.Addrs}); err != nil {
 				return err
 			}
 		}

@@ -39,7 +39,7 @@ func TestOnlyALongLogGetsASnapshotBeforeARestart(t *testing.T) {
 		}
 		snapshots := raft.NewInmemSnapshotStore()
 		library, _ := soleLeader(t, &raft.MockFSM{}, snapshots)
-		r := &Replica{Config: Config{Clock: memnet.NewClock()}, Library: library}
+		r := &Replica{Clock: memnet.NewClock(), Library: library}
 		for _, entries := range []int{1, longReplay, 1} {
 			for range entries {
 				check(library.Apply(nil, 0).Error())
@@ -69,7 +69,7 @@ func TestSnapshotCanFollowAChangeOfMembers(t *testing.T) {
 func TestClosedReplicaStaysEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		library, wire := soleLeader(t, &raft.MockFSM{}, raft.NewInmemSnapshotStore())
-		r := &Replica{Config: Config{Late: func() bool { return false }}, Library: library, end: func() error { return library.Shutdown().Error() }}
+		r := &Replica{Late: func() bool { return false }, Library: library, end: func() error { return library.Shutdown().Error() }}
 		if r.Ended() || !r.Leads() {
 			t.Fatalf("before Close: ended %v, leads %v", r.Ended(), r.Leads())
 		}
@@ -81,7 +81,7 @@ func TestClosedReplicaStaysEnded(t *testing.T) {
 		}))
 		_, peer := raft.NewInmemTransport("b")
 		peer.Connect("a", wire)
-		vote := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: 99}
+		vote := &raft.RequestVoteRequest{ProtocolVersion: raft.ProtocolVersionMax, Term: 99}
 		if err := errors.Join(peer.RequestVote("a", "a", vote, &raft.RequestVoteResponse{}), r.Close()); err != nil {
 			t.Fatal(err)
 		}

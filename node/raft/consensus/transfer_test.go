@@ -64,7 +64,7 @@ func TestTransferChoosesUpToDateVoter(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := &fakeLeading{fakeLead: fakeLead{term: 5, leads: true}}
+				f := &fakeLeading{term: 5, leads: true}
 				transfer := &Transfer{Self: "a", Raft: f, Clock: memnet.NewClock(),
 					LastIndex: func(ctx context.Context, v task.NodeID) (uint64, error) { return c.ready[v](ctx) }}
 				start := time.Now()
@@ -83,7 +83,7 @@ func TestTransferChoosesUpToDateVoter(t *testing.T) {
 
 func TestTransferToNonVoterFailsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		transfer := &Transfer{Self: "a", Raft: &fakeLeading{fakeLead: fakeLead{term: 5, leads: true}}, Clock: memnet.NewClock()}
+		transfer := &Transfer{Self: "a", Raft: &fakeLeading{term: 5, leads: true}, Clock: memnet.NewClock()}
 		start := time.Now()
 		if err := transfer.Do(t.Context(), "d"); !errors.Is(err, ErrNoSuccessor) || time.Since(start) > 0 {
 			t.Errorf("%v after %s", err, time.Since(start))
@@ -93,7 +93,7 @@ func TestTransferToNonVoterFailsAtOnce(t *testing.T) {
 
 func TestTransferOncePerTerm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakeLeading{fakeLead: fakeLead{term: 5, leads: true}, err: errors.New("leadership transfer timeout")}
+		f := &fakeLeading{term: 5, leads: true, err: errors.New("leadership transfer timeout")}
 		transfer := &Transfer{Self: "a", Raft: f, Clock: memnet.NewClock(),
 			LastIndex: func(context.Context, task.NodeID) (uint64, error) { return 100, nil }}
 		if err := transfer.Do(t.Context(), ""); !errors.Is(err, f.err) {

@@ -286,7 +286,7 @@ func TestNoStepLosesTheQuorum(t *testing.T) {
 				s.AwayMs = task.Millis(r.Intn(int(2 * voteGrace)))
 			}
 		})
-		for step := 0; step < 30; step++ {
+		for step := range 30 {
 			had := quorum(ss)
 			c := nextSeat(ss)
 			if c.Act == seatNone {

@@ -35,13 +35,13 @@ func TestMemberThatIsTooOldIsNotChosenAsAVoter(t *testing.T) {
 	}
 	for _, tooOld := range []bool{false, true} {
 		clock := memnet.NewClock()
-		m := &Manager{Config: Config{Self: "a", Clock: clock, Raft: cluster, Ledger: cluster,
+		m := &Manager{Self: "a", Clock: clock, Raft: cluster, Ledger: cluster,
 			Lagging: func() map[task.NodeID]raftnet.Lag { return nil },
 			Dials:   func(_, _ task.NodeID) bool { return true }, Travels: func() bool { return false },
 			Blocked:   func(task.NodeID) bool { return false },
 			Frozen:    func(task.NodeID) bool { return false },
 			TooOld:    func(id task.NodeID) bool { return tooOld && id == "c" },
-			WriteTime: func() time.Duration { return 0 }}}
+			WriteTime: func() time.Duration { return 0 }}
 		noPings := func(task.NodeID, bool) bool { return true }
 		chosen := chooseVoters(m.look(t.Context(), noPings, clock.Awake(), map[task.NodeID]time.Duration{}))
 		if votes := slices.ContainsFunc(chosen, func(s seat) bool { return s.ID == "c" }); votes == tooOld {

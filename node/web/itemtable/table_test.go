@@ -74,7 +74,7 @@ func TestANameThatIsTakenGetsAPrefix(t *testing.T) {
 }
 
 func TestNumbersStayAsTheyWerePrinted(t *testing.T) {
-	for _, number := range strings.Fields("-3 -0 -0.0 1e-5 1E+300 3.10 123456789012345678901234567890 NaN Infinity -Infinity true false") {
+	for number := range strings.FieldsSeq("-3 -0 -0.0 1e-5 1E+300 3.10 123456789012345678901234567890 NaN Infinity -Infinity true false") {
 		table := &Table{}
 		table.Add(Row{Line: LastLine(`{"a":` + number + `}`), Outputs: []task.KV{{Name: "b", Value: number}}})
 		wantFurther(t, table, "b|a", number+"|"+number)

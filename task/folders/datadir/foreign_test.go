@@ -32,7 +32,7 @@ func folderOf(files map[string]string) fstest.MapFS {
 }
 
 func TestForeignContentUnderOurNamesIsFound(t *testing.T) {
-	for _, name := range strings.Fields(`runner runner/bin/tool runner/bin/lanjobs runner/setup/notes.txt runner/attempt/xml/a.xml runner/log/x1.0 runner/notes
+	for name := range strings.FieldsSeq(`runner runner/bin/tool runner/bin/lanjobs runner/setup/notes.txt runner/attempt/xml/a.xml runner/log/x1.0 runner/notes
 		runner/s/a runner/guard/a.log runner/copies/a/b runner/deadlines files files/photo.jpg files/offers/a.pdf files.orphans programs/tool programs/record.json
 		audit/2025.pdf audit/audit.jsonl audit.generation-1/a raft/plan.pdf raft/raft.db raft/incoming/a raft/snapshots/a.tmp raft.mark raft.next/a raft.lost-1/a
 		aside-1/a identity.json node.key node.key.next ca.key node.db node.db/a node.log node.log.1 lanjobs.sock run.lock disk.try ledger.reserve removals

@@ -57,11 +57,11 @@ func FuzzParse(f *testing.F) {
 			last = o.Planned
 		}
 		ahead := cal.Between(from, last, 50)
-		for i := len(ahead) - 1; i >= 0; i-- {
-			if o, ok := cal.Prev(last); !ok || o != ahead[i] {
-				t.Fatalf("%q: %v back from %v, not %v", expr, o, last, ahead[i])
+		for _, a := range slices.Backward(ahead) {
+			if o, ok := cal.Prev(last); !ok || o != a {
+				t.Fatalf("%q: %v back from %v, not %v", expr, o, last, a)
 			}
-			last = ahead[i].Planned.Add(-time.Second)
+			last = a.Planned.Add(-time.Second)
 		}
 	})
 }

@@ -39,7 +39,7 @@ var (
 func (w *week) add(text string) bool {
 	var days []int
 	var spans [][2]int
-	for _, word := range strings.Fields(strings.ReplaceAll(dash().ReplaceAllString(strings.ToLower(text), "-"), ",", " ")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(dash().ReplaceAllString(strings.ToLower(text), "-"), ",", " ")) {
 		if s, ok := spanOf(word); ok {
 			spans = append(spans, s)
 		} else if more := daysOf(word); more != nil && spans == nil {

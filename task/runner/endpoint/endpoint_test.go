@@ -72,7 +72,7 @@ func TestTaskThatLeavesItsConnectionsOpen(t *testing.T) {
 // when a client such as nc closes its sending side and waits for the answer.
 func TestRequestWaitsUntilTheTaskIsPrepared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := &Endpoint{Config: Config{Backend: leasedForever{}, Clock: sysclock.New(), Assignment: &task.Assignment{}}, ctx: t.Context(), begun: make(chan struct{})}
+		e := &Endpoint{Backend: leasedForever{}, Clock: sysclock.New(), Assignment: &task.Assignment{}, ctx: t.Context(), begun: make(chan struct{})}
 		reply := httptest.NewRecorder()
 		sent, halfClose := context.WithCancel(t.Context())
 		halfClose()

@@ -9,9 +9,9 @@ import (
 func TestEndedContainerIsNoLoad(t *testing.T) {
 	var m Meter
 	own := Own{Marked: func(int) bool { return false }}
-	m.compare([]proc{{id: id{pid: 7}}}, own, 0, 1, true)
+	m.compare([]proc{{pid: 7}}, own, 0, 1, true)
 	own.Ended = 4 * time.Second
-	if s := m.compare([]proc{{id: id{pid: 7}, used: 5 * time.Second}}, own, 5*time.Second, 1, true); s.Load != 20 {
+	if s := m.compare([]proc{{pid: 7, used: 5 * time.Second}}, own, 5*time.Second, 1, true); s.Load != 20 {
 		t.Errorf("load %v", s.Load)
 	}
 }

@@ -39,7 +39,7 @@ func TestTasksCountNeitherAsLoadNorAsPrograms(t *testing.T) {
 }
 
 func TestReusedPidAndCycleOfParents(t *testing.T) {
-	procs := []proc{running(5, 10, "game", 0), running(10, 1, "guard", 0), {id: id{pid: 7}, parent: 8}, {id: id{pid: 8}, parent: 7}}
+	procs := []proc{running(5, 10, "game", 0), running(10, 1, "guard", 0), {pid: 7, parent: 8}, {pid: 8, parent: 7}}
 	s := new(Meter).compare(procs, Own{Roots: []int{10}, Marked: func(int) bool { return false }}, 0, 1, false)
 	if !slices.Equal(s.Programs, []string{"game"}) {
 		t.Errorf("%+v", s)

@@ -14,9 +14,9 @@ func TestOutputOfPS(t *testing.T) {
 90210   812   0:00.02 -zsh
 `)
 	want := []proc{
-		{id: id{pid: 1}, names: []string{"launchd"}, used: 245 * time.Second},
-		{id: id{pid: 812}, parent: 1, names: []string{"Electron", "Visual Studio Code"}, used: 1234*time.Minute + 45670*time.Millisecond},
-		{id: id{pid: 90210}, parent: 812, names: []string{"-zsh"}, used: 20 * time.Millisecond},
+		{pid: 1, names: []string{"launchd"}, used: 245 * time.Second},
+		{pid: 812, parent: 1, names: []string{"Electron", "Visual Studio Code"}, used: 1234*time.Minute + 45670*time.Millisecond},
+		{pid: 90210, parent: 812, names: []string{"-zsh"}, used: 20 * time.Millisecond},
 	}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, err)

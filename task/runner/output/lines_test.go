@@ -2,6 +2,7 @@ package output
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,14 +68,14 @@ func TestOlderOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := strings.Split(strings.TrimSuffix(string(p.Data), "\n"), "\n")
-		for i := len(text) - 1; i >= 0; i-- {
+		for _, t0 := range slices.Backward(text) {
 			n := 0
-			if strings.HasPrefix(text[i], "[lanjobs: ") {
+			if strings.HasPrefix(t0, "[lanjobs: ") {
 				gaps, next = gaps+1, -1
 				continue
 			}
-			if _, err := fmt.Sscanf(text[i], "line %d with", &n); err != nil || next >= 0 && n != next-1 {
-				t.Fatalf("%q stands before line %d", text[i], next)
+			if _, err := fmt.Sscanf(t0, "line %d with", &n); err != nil || next >= 0 && n != next-1 {
+				t.Fatalf("%q stands before line %d", t0, next)
 			}
 			next = n
 		}

@@ -27,10 +27,10 @@ func TestAListeningProgramIsIdleUnlessItsOutputGrows(t *testing.T) {
 		watch := newIdleWatch(30 * time.Second)
 		var roles []role
 		for second := range 30 {
-			programs := []program{{tree: []Info{{PID: 2, SID: session}}, pipeUse: pipeUse{inputs: []pipeID{1}, onlyListens: true}}}
+			programs := []program{{tree: []Info{{PID: 2, SID: session}}, inputs: []pipeID{1}, onlyListens: true}}
 			if c.isPiped {
 				programs[0].outputs = []pipeID{2}
-				programs = append(programs, program{tree: []Info{{PID: 3, SID: session}}, pipeUse: pipeUse{inputs: []pipeID{2}}})
+				programs = append(programs, program{tree: []Info{{PID: 3, SID: session}}, inputs: []pipeID{2}})
 			}
 			c.file.size = int64(100 + min(second, c.growsFor)/2)
 			programs[len(programs)-1].stdouts = []stdoutFile{c.file}

@@ -19,9 +19,9 @@ func TestTheEndOfAPipelineIsNoReaderWhileItsBeginningIsInDoubt(t *testing.T) {
 		{false, []role{bystander, fed, fed}},
 	} {
 		pipeline := []program{
-			{tree: []Info{{PID: 2, SID: session, Starting: c.isStarting}}, pipeUse: pipeUse{outputs: []pipeID{1}}},
-			{tree: []Info{{PID: 3, SID: session}}, pipeUse: pipeUse{inputs: []pipeID{1}, outputs: []pipeID{2}}},
-			{tree: []Info{{PID: 4, SID: session}}, pipeUse: pipeUse{inputs: []pipeID{2}}},
+			{tree: []Info{{PID: 2, SID: session, Starting: c.isStarting}}, outputs: []pipeID{1}},
+			{tree: []Info{{PID: 3, SID: session}}, inputs: []pipeID{1}, outputs: []pipeID{2}},
+			{tree: []Info{{PID: 4, SID: session}}, inputs: []pipeID{2}},
 		}
 		got := rolesOf(pipeline, session, nil)
 		if !slices.Equal(got, c.want) {
@@ -50,7 +50,7 @@ func TestAServerThatStaysIdleIsNoReader(t *testing.T) {
 	} {
 		programs := []program{
 			{tree: []Info{{PID: pid, SID: session}}, pipeUse: c.use, hasRested: c.hasRested},
-			{tree: []Info{{PID: pid + 1, SID: session}}, pipeUse: pipeUse{outputs: []pipeID{7}}},
+			{tree: []Info{{PID: pid + 1, SID: session}}, outputs: []pipeID{7}},
 		}
 		got := rolesOf(programs, session, map[int]bool{pid: c.wasReader})[0]
 		if got != c.want {

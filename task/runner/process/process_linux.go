@@ -236,7 +236,7 @@ func Orphans() (pids []int, ok bool) {
 	if err != nil {
 		return nil, false
 	}
-	for _, s := range strings.Fields(string(b)) {
+	for s := range strings.FieldsSeq(string(b)) {
 		if pid, err := strconv.Atoi(s); err == nil {
 			pids = append(pids, pid)
 		}

@@ -13,7 +13,7 @@ func TestStoredJobHasWrittenOnlyItsContentInItsTimeAndPlace(t *testing.T) {
 	source := submitted.Add(-time.Millisecond)
 	file := task.File{Name: "a", Data: []byte("sent"), Modified: task.DateOf(source)}
 	spec := &task.Spec{Files: []task.File{file}, Stages: []task.StageSpec{{Workdir: "/shop"}}}
-	jobs := []Jobs{{Spec: spec, Span: Span{From: submitted, Until: submitted.Add(time.Hour)}}}
+	jobs := []Jobs{{Spec: spec, From: submitted, Until: submitted.Add(time.Hour)}}
 	for name, c := range map[string]struct {
 		workdir string
 		sum     task.Sum

@@ -36,7 +36,7 @@ type place struct {
 // Folder returns the files in and below a folder, including those whose names begin with a dot. In a git checkout it leaves out what git
 // ignores. Elsewhere it leaves out hidden folders, which hold caches and keys, except in a PackagesDir. ask may be nil.
 func Folder(fsys fs.FS, dir string, ask Ignored, visited *int) (Matches, Packages, error) {
-	w := &folderWalk{globber: globber{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}}, ask: ask, ignored: map[string][]string{}}
+	w := &folderWalk{fsys: fsys, visited: visited, above: map[string][]fs.FileInfo{}, ask: ask, ignored: map[string][]string{}}
 	w.local = map[string]bool{}
 	err := w.walk(dir, true, place{packages: packagesAbove(dir)})
 	return w.Matches, w.packages, explainDenied(err)

@@ -35,7 +35,7 @@ func TestAnIndexFindsTheSameAndListsOnce(t *testing.T) {
 		return m
 	}
 	index, listed := &Index{}, 0
-	for _, pattern := range strings.Fields(spell(`s1_*.fq s1* *1_R?.* * mU* mV? m[U]* *u* a\*b a*b f[1] g[12] s[12]_R1.fq none* .s* **/s2_*`)) {
+	for pattern := range strings.FieldsSeq(spell(`s1_*.fq s1* *1_R?.* * mU* mV? m[U]* *u* a\*b a*b f[1] g[12] s[12]_R1.fq none* .s* **/s2_*`)) {
 		want, _ := Find(disk, pattern, new(0))
 		got, err := index.Find(countingDisk{disk, &listed}, pattern, new(0))
 		if err != nil || !reflect.DeepEqual(sorted(got), sorted(want)) {

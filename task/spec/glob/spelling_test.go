@@ -16,7 +16,7 @@ var spell = strings.NewReplacer("U", "\u00fc", "V", "u\u0308").Replace
 
 func folderOf(names string) fstest.MapFS {
 	fsys := fstest.MapFS{}
-	for _, name := range strings.Fields(spell(names)) {
+	for name := range strings.FieldsSeq(spell(names)) {
 		fsys[name] = &fstest.MapFile{}
 	}
 	return fsys

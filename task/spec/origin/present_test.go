@@ -1,6 +1,7 @@
 package origin
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -25,9 +26,7 @@ stages:
 func TestPresentFileMakesTheSameSchedule(t *testing.T) {
 	secrets := map[string]string{"env.PASSWORD": "hush", "env.URL": "me:hush@nas", "env.OTHER": "hush", "env.DB": "hush"}
 	set := map[string]string{"env.MODE": "007", "env.PATH": "/opt/bin", "timeout": "1h"}
-	for key, value := range secrets {
-		set[key] = value
-	}
+	maps.Copy(set, secrets)
 	stored := loadWith(t, nightly, jobfile.Options{Set: set, Values: map[string]string{"keep": "7", "title": "a: $b #c"}})
 	stored.Notify = "phone"
 	present := WithPause(WithValues(stored), true)

@@ -45,7 +45,7 @@ func TestBlenderIsFoundWhereItsInstallersPutIt(t *testing.T) {
 			vars[v.Name], _ = task.ExpandVars(v.Value, task.MaxArgument, func(name string) (string, bool) { return vars[name], vars[name] != "" })
 		}
 		folders := strings.Split(vars["PATH"], c.separator)
-		for _, own := range strings.Split(c.path, c.separator) {
+		for own := range strings.SplitSeq(c.path, c.separator) {
 			if at := slices.Index(folders, own); at < 0 || slices.Index(folders, c.installed) < at {
 				t.Errorf("want %s, and later %s: %q", own, c.installed, folders)
 			}

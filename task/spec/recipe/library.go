@@ -126,7 +126,7 @@ func (f *Findings) addFiles(fsys fs.FS, names []string) {
 		case err != nil:
 			f.Closed = append(f.Closed, name)
 		default: // a task would get a large read-only file as a link, without its date
-			f.Videos = append(f.Videos, Video{File: task.File{Name: name, Mode: uint32(info.Mode().Perm()) | 0o200, Size: info.Size()}})
+			f.Videos = append(f.Videos, Video{Name: name, Mode: uint32(info.Mode().Perm()) | 0o200, Size: info.Size()})
 		}
 	}
 	if len(others) > 0 {

@@ -11,7 +11,7 @@ import (
 
 func TestEachVideoOfAFolderHasItsOwnResult(t *testing.T) {
 	disk := fstest.MapFS{}
-	for _, name := range strings.Fields("A.MOV a.mp4 a.mp4.mkv b.avi b.jpg b.srt ._b.avi .c.mov sub/b.MTS @eaDir/b/film.mp4 Small/b.mp4 bad\xff.mov") {
+	for name := range strings.FieldsSeq("A.MOV a.mp4 a.mp4.mkv b.avi b.jpg b.srt ._b.avi .c.mov sub/b.MTS @eaDir/b/film.mp4 Small/b.mp4 bad\xff.mov") {
 		disk["V[1]/"+name] = &fstest.MapFile{}
 	}
 	found, err := (&Library{Input: "V[1]"}).FindVideos(disk, func(dir string) bool { return dir == "V[1]/Small" })
@@ -33,7 +33,7 @@ func TestOnlyVideosThatOthersWouldWaitForAreCut(t *testing.T) {
 		part           float64
 		long           bool
 	}{{30, 1, 0, false}, {30, 1, 10, true}, {90, 3, 0, true}, {90, 50, 0, false}, {900, 50, 0, true}, {900, 1, 3600, false}} {
-		videos := slices.Repeat([]Video{{File: task.File{Name: "a.ts", Size: int64(c.seconds) * 500e3}}}, c.count)
+		videos := slices.Repeat([]Video{{Name: "a.ts", Size: int64(c.seconds) * 500e3}}, c.count)
 		if markLong(fstest.MapFS{"a.ts": {}}, videos, c.part); videos[0].Long != c.long {
 			t.Errorf("%+v: got the opposite", c)
 		}

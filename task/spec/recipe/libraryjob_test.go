@@ -13,7 +13,7 @@ import (
 
 func someVideos(n int) (videos []Video) {
 	for i := range n {
-		videos = append(videos, Video{File: task.File{Name: fmt.Sprintf("V/%d.mov", i), Size: 10}, Long: i%2 == 0, Namesake: i%3 == 0})
+		videos = append(videos, Video{Name: fmt.Sprintf("V/%d.mov", i), Size: 10, Long: i%2 == 0, Namesake: i%3 == 0})
 	}
 	return videos
 }

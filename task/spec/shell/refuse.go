@@ -84,28 +84,29 @@ var readsStrings = lazy.Regexp(`\b(?i:r?f|fr)['"]|\b(system|popen|exec\w*|eval|g
 
 // specialInQuotes returns the characters that could end a string of a program, or run something in it.
 func (c code) specialInQuotes(text string, q quoting) string {
-	special := lineEnds
+	var special strings.Builder
+	special.WriteString(lineEnds)
 	if q != single || c.interpreter == cmd || c.interpreter == pwsh { // cmd has no single quotes, and PowerShell has more kinds
-		special += c.special
+		special.WriteString(c.special)
 	}
 	if q != single || !c.line {
-		special += `\`
+		special.WriteString(`\`)
 	}
 	runsStrings := !c.line && readsStrings().MatchString(text)
 	expands := q != single && !c.literal
 	if expands || c.interpreter == cmd || runsStrings {
-		special += "$`{}"
+		special.WriteString("$`{}")
 	}
 	for quote, kind := range map[string]quoting{"'": single, `"`: double} {
 		mayBeInside := q != single && q != double && strings.Contains(text, quote)
 		if q == kind || mayBeInside || runsStrings {
-			special += quote
+			special.WriteString(quote)
 		}
 	}
 	if c.interpreter == sed {
-		special += delimiters(text)
+		special.WriteString(delimiters(text))
 	}
-	return special
+	return special.String()
 }
 
 var sedCommand = lazy.Regexp(`(?:^|[;\s])[\d,$]*s([^\w\s\x00])`)

@@ -13,7 +13,6 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
-	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -33,7 +32,7 @@ func needsRelativeItems(req *request.Request) bool {
 
 // requiresResultAtItem reports whether the task of an absolute item would fail, because a required result would be absolute too.
 func requiresResultAtItem(req *request.Request) bool {
-	sample := &list{List: itemlist.List{Items: []string{"/folder/file"}}}
+	sample := &list{Items: []string{"/folder/file"}}
 	required, _ := (&filler{list: sample}).replace(req.Results.Required) // newFile reports what is wrong
 	f := &file{Results: required}
 	return jobfile.FindAbsoluteResult(f.stage(sample), required, sample.Items) != nil

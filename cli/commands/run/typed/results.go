@@ -16,7 +16,6 @@ import (
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
-	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/mentions"
 	"lanjobs/task/text/lazy"
@@ -65,7 +64,7 @@ var unbracedItemVar = lazy.Regexp(`\$(LANJOBS_ITEM\w*)`)
 func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
 	script := strings.ReplaceAll(unbracedItemVar().ReplaceAllString(st.Run, "$${$1}"), `"`, "")
 	f := &file{Command: slices.Concat(st.Command, mentions.Tokens(script))}
-	return f.resultsOfOneItem(&list{List: itemlist.List{Items: []string{sample}}}, pattern)
+	return f.resultsOfOneItem(&list{Items: []string{sample}}, pattern)
 }
 
 // patternFor fills an item into a pattern of resultsOfOneItem.
