@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -54,14 +55,20 @@ func TestOldLogsAndSnapshotsGiveTheSameState(t *testing.T) {
 		t.Run(filepath.Base(dir), func(t *testing.T) {
 			var digests strings.Builder
 			s, seen, needed := New(), accepted[level], 0
+			replies := readReplies(t, dir)
 			for i, entry := range readLog(t, dir) {
 				b, err := DecodeEntry(entry)
 				if err != nil {
 					t.Fatalf("entry %d: %v", i+1, err)
 				}
-				results, _, err := s.Apply(uint64(i+1), entry)
+				results, events, err := s.Apply(uint64(i+1), entry)
 				if err != nil {
 					t.Fatal(err)
+				}
+				if want, ok := replies[itoa(i+1)]; ok {
+					if got, err := json.Marshal([]any{results, events}); !bytes.Contains(got, []byte(want)) {
+						t.Errorf("entry %d: got the results and events %s (error: %v), want them to contain %s", i+1, got, err, want)
+					}
 				}
 				for k, c := range b.Commands {
 					if results[k].Err == nil {
@@ -114,6 +121,20 @@ func readFile(t *testing.T, dir, name string) []byte {
 		t.Fatal(err)
 	}
 	return data
+}
+
+// readReplies returns, by the number of an entry, a text that its results or events must contain. Most histories have no such file.
+func readReplies(t *testing.T, dir string) map[string]string {
+	data, err := os.ReadFile(filepath.Join(dir, "ledger.replies"))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
+	replies := map[string]string{}
+	for line := range strings.Lines(string(data)) {
+		entry, text, _ := strings.Cut(strings.TrimSpace(line), " ")
+		replies[entry] = text
+	}
+	return replies
 }
 
 // readLog reads length-prefixed log entries.
