@@ -37,7 +37,7 @@ func TestAnAbsoluteResultIsRefusedOnlyIfItEndangersAnOriginal(t *testing.T) {
 	} {
 		text := "shards: {items: [" + c.items + "]}\nresults: ['" + c.result + "']\nrun: " + c.run
 		spec, got := said(text, withFiles("in/b.wav", "in/old/c.wav"))
-		if (spec == nil) != c.isRefused || !strings.Contains(got, "an absolute path") {
+		if (spec == nil) != c.isRefused || c.isRefused && !strings.Contains(got, "an absolute path") {
 			t.Errorf("%s: %s", name, got)
 		}
 		if spec, got := said(text, Options{}); spec == nil {

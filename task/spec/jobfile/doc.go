@@ -12,7 +12,6 @@
 //	walker   follows the tree along the schema: unknown and double keys, types; values go into scopes, positions into keyPlaces
 //	builder  makes a Spec of the scopes, with inherited values and defaults; shardBuilder, attacher and comparer add what needs files
 //	checker  runs validate.Each on the Spec; the positions say where an error is
-//	adviser  names what earlier releases read in another way
 //
 // readJob connects the steps. They put errors into diagnostics and notes into remarks, and find files through jobFolder and matcher.
 //

@@ -70,7 +70,7 @@ func TestTooLargeFilesNameTheLimit(t *testing.T) {
 func TestLaterJobsHaveTheLinesOfTheFile(t *testing.T) {
 	for _, second := range []string{
 		"name: b\nrun: x\nrum: y", "name: b\nrun: [x\nshell: sh", "name: b\nrun: 'x", "name: b\nrun: \x01", "name: b\nname: c\nrun: x", "name:\u00a0b\nrun: x",
-		"name: b\nrun: a | b #1\nenv:\n  C: #fff\nidempotency_window: 1d",
+		"name: b\nrun: a | b #1\nenv:\n  C: #fff\nkey_window: 3m",
 	} {
 		explain := func(first string) string {
 			jobs, diags := LoadAll("job.yaml", []byte(first+"---\n"+second+"\n"), Options{})
@@ -104,5 +104,12 @@ func TestCostGrowsWithTheNumberOfJobs(t *testing.T) {
 	allocated(1) // compiles the regular expressions
 	if few, many := allocated(200), allocated(2000); many > 12*few {
 		t.Errorf("200 jobs allocate %d KiB, 2000 jobs %d KiB", few>>10, many>>10)
+	}
+}
+
+func TestYAMLDirectiveBelongsToItsDocument(t *testing.T) {
+	jobs, diags := LoadAll("job.yaml", []byte("# two jobs\n%YAML 1.1\n---\nname: a\nrun: a\n---\nname: b\nrun: b\n"), Options{})
+	if len(jobs) != 2 {
+		t.Errorf("%d jobs: %s", len(jobs), Render("job.yaml", diags))
 	}
 }

@@ -68,9 +68,6 @@ func TestResultsWithAListNeedNoNewMachine(t *testing.T) {
 	if strings.Join(st.RequiredResults(), " ") != "${LANJOBS_ITEM}.{png,jpg} *.txt" || strings.Join(st.OptionalResults, " ") != optional || spec.Newest().Level != 4 {
 		t.Errorf("results %q, optional %q", st.Results, st.OptionalResults)
 	}
-	if spec, _ := said("run: x\nresults: ['a{1,2}']", Options{Level: task.FirstLevel}); spec.Newest().Level != task.FirstLevel {
-		t.Errorf("the first release cannot run %q", spec.Stages[0].Results)
-	}
 	for _, pattern := range []string{"/{a,b}", "{a,../b}"} {
 		if _, text := said("run: x\nresults: ['"+pattern+"']", Options{}); !strings.Contains(text, "job.yaml:3:11: results: ") || !strings.Contains(text, "1 problem") {
 			t.Errorf("%s: %s", pattern, text)

@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/duration"
 )
 
-// remarks collects the notes that come up while a job is read. The adviser adds those that need the finished spec.
+// remarks collects the notes that come up while a job is read.
 type remarks struct {
 	slips   []string            // about text that is probably read differently from how its author means it
 	leftOut []string            // about files that are not sent or not compared
@@ -34,4 +35,18 @@ func (r *remarks) addOmissions(omitted []task.Omission, found []string) {
 		}
 		r.namesIn[note] = task.Map(alike, func(o task.Omission) string { return o.Name })
 	}
+}
+
+// ageNotes is for a time to keep something that is written in minutes, and may be meant as months.
+func ageNotes(places keyPlaces) (out []string) {
+	for _, k := range keysIn(inTop) {
+		written := places[k.name]
+		if !k.isAge || written == nil {
+			continue
+		}
+		if note := duration.MonthsNote(written.Value); note != "" {
+			out = append(out, k.name+" "+note)
+		}
+	}
+	return out
 }

@@ -26,19 +26,13 @@ func loadComparing(t *testing.T, o Options, placement string, items ...string) (
 
 const itemAndScript = `same_files: ["${LANJOBS_ITEM}", w.py]`
 
-func TestSameFilesHaveTheFormOfTheClustersLevel(t *testing.T) {
+func TestSameFilesAreComparedOnOtherMachines(t *testing.T) {
 	job, diags := loadComparing(t, Options{Home: "mini"}, itemAndScript, "word", "a")
 	if diags != nil || len(job.LeftOut) > 0 || job.Spec.Newest().Key != task.Comparing.Key {
 		t.Fatal(diags, job)
 	}
-	today := listed.Wanted(&job.Spec.Stages[0], "nas", 1, []string{"a"})
-	job, _ = loadComparing(t, Options{Home: "mini", Level: 5}, itemAndScript, "word", "a")
-	st := &job.Spec.Stages[0]
-	if released := listed.Wanted(st, "nas", 0, st.Items); len(today) != 2 || !slices.Equal(released, today[:1]) || len(st.Paths) != 1 {
-		t.Errorf("%v, and below level 6 %v in %v", today, released, st.Paths)
-	}
-	if job.Spec.Newest().Level != task.FirstLevel || len(job.LeftOut) != 1 || !strings.Contains(job.LeftOut[0], "w.py") {
-		t.Errorf("%+v, %q", job.Spec.Newest(), job.LeftOut)
+	if wanted := listed.Wanted(&job.Spec.Stages[0], "nas", 1, []string{"a"}); len(wanted) != 2 {
+		t.Errorf("another machine compares %v, want the item and w.py", wanted)
 	}
 }
 

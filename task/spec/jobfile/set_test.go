@@ -60,7 +60,7 @@ func TestSetMeansTheSameAsAKeyInTheFile(t *testing.T) {
 			"stages: [{name: a, run: x, retry: {attempts: 7}}, {name: b, run: x, retry: {attempts: 2}}]"},
 		{"stages: [{name: a, run: x, results: [r]}, {name: b, run: y, files: [p.csv]}]", "stages.b.files.from=a",
 			"stages: [{name: a, run: x, results: [r]}, {name: b, run: y, files: [p.csv, {from: a}]}]"},
-		{"jobs: {a: {run: x}}", "stages.a.env.timeout=1", "stages: [{name: a, run: x, env: {'timeout': 1}}]"},
+		{"stages: [{name: a, run: x}]", "stages.a.env.timeout=1", "stages: [{name: a, run: x, env: {'timeout': 1}}]"},
 	} {
 		flags := strings.Split(c.flags, "|")
 		want, _ := mustLoad(t, "name: j\n"+c.want)
@@ -166,7 +166,7 @@ func TestEveryKeyCanBeSet(t *testing.T) {
 		}
 	}
 	values := []string{"", "1", "2", "1h", "true", "a", "a", "p.csv", "[a]", "[]", "{}", "{a: b}", "{count: 2}", "{from: a}", "a=b", "[{name: z, run: x}]", "~/x", "*a", "[&a x, *a]", "null"}
-	files := []string{"name: j\nrun: x | y", `{"name":"j","command":["x"],"shards":2}`, "name: j\nidempotency_window: 1h\njobs: {a: {run: x, files: [p.csv]}}",
+	files := []string{"name: j\nrun: x | y", `{"name":"j","command":["x"],"shards":2}`, "name: j\nkey_window: 1h\nstages: [{name: a, run: x, files: [p.csv]}]",
 		"name: j\nx-b: &b {retry: {max: 1h}}\nstages:\n- {name: a, run: x, <<: *b}\n- name: b\n  command: [y]\n  shards: {csv: p.csv}"}
 	property.Check(t, func(rt *rapid.T) {
 		o, file := withTable, rapid.SampledFrom(files).Draw(rt, "file")

@@ -89,10 +89,6 @@ func stagesOf(root *yaml.Node) (stages []*yaml.Node, stageNames []string) {
 				stages, stageNames = append(stages, stage), append(stageNames, name.Value)
 			}
 		}
-	} else if jobs := valueOf(root, "jobs"); jobs != nil && jobs.Kind == yaml.MappingNode {
-		for pair := range slices.Chunk(jobs.Content, 2) {
-			stages, stageNames = append(stages, pair[1]), append(stageNames, pair[0].Value)
-		}
 	}
 	if len(stages) == 0 {
 		return []*yaml.Node{root}, []string{task.DefaultStage}
