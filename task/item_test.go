@@ -28,15 +28,3 @@ func TestAColumnKeepsItsVariableBesideAPart(t *testing.T) {
 		t.Errorf("part %q, cell %q, a part that the stage does not name: %v", part, cell, unnamed)
 	}
 }
-
-func TestHeadingsAreLeftOutBelowTheirLevel(t *testing.T) {
-	spec := Spec{Stages: []StageSpec{{Columns: []string{"1"}, Headings: []string{"样本"}}}}
-	spec.FitHeadings(KeptHeadings.Level)
-	if got := spec.Stages[0].ShownColumns(); got[0] != "样本" {
-		t.Errorf("at their level, a table prints %q", got)
-	}
-	spec.FitHeadings(KeptHeadings.Level - 1)
-	if got := spec.Stages[0].ShownColumns(); got[0] != "1" || spec.Newest().Level >= KeptHeadings.Level {
-		t.Errorf("below it, a table prints %q and needs level %d", got, spec.Newest().Level)
-	}
-}

@@ -28,7 +28,7 @@ func newestCluster(t *testing.T) *cluster {
 	c := newCluster(t)
 	for _, n := range c.state.Nodes.Members() {
 		info := n.Info
-		info.Level = task.RemovalByAge.Level
+		info.Level = fsm.Level
 		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
 	}
 	return c

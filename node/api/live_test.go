@@ -25,15 +25,11 @@ type measuring struct {
 	hangs  map[task.NodeID]bool
 }
 
-// newMeasuring gives the machine old the level before live facts.
-func newMeasuring(t *testing.T, old task.NodeID) *measuring {
+func newMeasuring(t *testing.T) *measuring {
 	m := &measuring{cluster: newCluster(t), asked: map[task.NodeID]int{}, hangs: map[task.NodeID]bool{}}
 	for _, n := range m.state.Nodes.Members() {
 		info := n.Info
-		info.Level = transport.LiveFacts.Level
-		if info.ID == old {
-			info.Level--
-		}
+		info.Level = fsm.Level
 		m.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
 	}
 	m.job = m.submit("name: solve\nshards: 9\ntimeout: 1m\nresources: {memory: 20Mi}\nrun: ./solve\n")
@@ -67,7 +63,7 @@ func (m *measuring) live(path string) []apitype.LiveView {
 }
 
 func TestOnlyTheLiveRoutesAskMachines(t *testing.T) {
-	m := newMeasuring(t, "")
+	m := newMeasuring(t)
 	for _, path := range []string{"/v1/leases", "/v1/nodes/nas/leases", "/v1/jobs/solve", "/v1/jobs/solve/shards", "/v1/jobs/solve/shards/main/0"} {
 		m.get(path).ok(new(map[string]any))
 	}
@@ -85,21 +81,21 @@ func TestOnlyTheLiveRoutesAskMachines(t *testing.T) {
 	m.get("/v1/live?node=nowhere").problem(404, "not_found", "nowhere")
 }
 
-func TestMachinesThatAreAwayOrOldAreNotAsked(t *testing.T) {
-	m := newMeasuring(t, "n4")
+func TestMachinesThatAreAwayAreNotAsked(t *testing.T) {
+	m := newMeasuring(t)
 	m.seen["n2"] = leader.Seen{Ago: time.Hour}
 	all := m.live("/v1/live")
-	if len(all) != 8 || !maps.Equal(m.asked, map[task.NodeID]int{"n1": 1, "n3": 1}) {
+	if len(all) != 8 || !maps.Equal(m.asked, map[task.NodeID]int{"n1": 1, "n3": 1, "n4": 1}) {
 		t.Fatalf("%+v, asked %v", all, m.asked)
 	}
-	if all[0].Problem != "" || all[2].Problem != "mini-2 does not answer" || all[6].Problem != "pc-win needs a newer lanjobs" || all[2].CPUSeconds != nil {
+	if all[0].Problem != "" || all[2].Problem != "mini-2 does not answer" || all[2].CPUSeconds != nil {
 		t.Errorf("%+v", all)
 	}
 }
 
 func TestSilentMachinesCostTwoSecondsTogether(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := newMeasuring(t, "")
+		m := newMeasuring(t)
 		m.hangs = map[task.NodeID]bool{"n1": true, "n2": true, "n3": true}
 		began := time.Now()
 		all := m.live("/v1/live")
@@ -110,7 +106,7 @@ func TestSilentMachinesCostTwoSecondsTogether(t *testing.T) {
 }
 
 func TestViewersGetNoFolder(t *testing.T) {
-	m := newMeasuring(t, "")
+	m := newMeasuring(t)
 	m.letIn()
 	for _, path := range []string{"/v1/live", "/v1/jobs/solve/shards/main/0/live"} {
 		for role, want := range map[string]string{"viewer": "", "operator": "/srv/secret"} {
@@ -124,7 +120,7 @@ func TestViewersGetNoFolder(t *testing.T) {
 }
 
 func TestAJobNamesTheTaskThatOverranItsMemory(t *testing.T) {
-	m := newMeasuring(t, "")
+	m := newMeasuring(t)
 	report := task.Report{Job: m.job, Shard: 1, Fence: m.state.Jobs.Get(m.job).Shard(0, 1).Fence, Outcome: task.Outcome{End: task.EndExited}, Usage: task.Usage{Run: 5, PeakMB: 120}}
 	m.do(0, &fsm.Report{Node: "n1", Ended: []task.Report{report}})
 	var j apitype.JobView

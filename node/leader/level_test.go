@@ -160,12 +160,3 @@ func TestDowngradeIsRefusedAfterUpgrade(t *testing.T) {
 		}
 	})
 }
-
-func TestReportOfFinishedItemsFitsTheClustersLevel(t *testing.T) {
-	for _, level := range []int{6, 7} {
-		c := &fsm.Report{Ended: []task.Report{{Printed: &task.Printed{}}}}
-		if lowerReports(c.Ended, level); fsm.NeedOf(c).Level > level || (c.Ended[0].Printed != nil) != (level == 7) {
-			t.Errorf("level %d: %+v", level, c.Ended)
-		}
-	}
-}

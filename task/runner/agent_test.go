@@ -48,7 +48,7 @@ func agentMain(args []string) int {
 		idle, _ = time.ParseDuration(args[1])
 	}
 	began := sysclock.New().Boot()
-	r, err := Open(context.Background(), Config{Dir: args[0], Exe: exe, NodeName: "nas", Backend: &fakeBackend{}, GuardIdle: idle, Level: newestLevel})
+	r, err := Open(context.Background(), Config{Dir: args[0], Exe: exe, NodeName: "nas", Backend: &fakeBackend{}, GuardIdle: idle})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

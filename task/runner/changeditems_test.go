@@ -15,7 +15,7 @@ import (
 func TestAFailedBatchNamesTheFilesThatItHasChanged(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	b := newTestRunner(t, func(c *Config) { c.Level = func() int { return task.RepeatedWork.Level } })
+	b := newTestRunner(t)
 	const work = `echo 320 > "$1"; rm "$3"; chmod 600 "$4"; echo 640 > "$5"; echo new > "$6"; `
 	for name, c := range map[string]struct {
 		script   string

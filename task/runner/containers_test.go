@@ -504,11 +504,9 @@ func TestEngineThatRestartsDuringAPullUsesNoTryOfTheSetup(t *testing.T) {
 		}
 	}
 	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
-	for level, want := range map[int]task.End{task.MachineFailures.Level - 1: task.EndSetupFailed, task.MachineFailures.Level: task.EndStartFailed} {
-		_, e := newTestRunner(t, func(c *Config) { c.Level = func() int { return level } }).run(inImage(script("true")))
-		if o := e.Outcome; o.End != want || o.Lacks.Kind != task.NeedRuntime || !strings.HasPrefix(o.Message, "Docker") {
-			t.Errorf("level %d: %#v", level, o)
-		}
+	_, e := newTestRunner(t).run(inImage(script("true")))
+	if o := e.Outcome; o.End != task.EndStartFailed || o.Lacks.Kind != task.NeedRuntime || !strings.HasPrefix(o.Message, "Docker") {
+		t.Errorf("got %#v, want a failed start that lacks Docker", o)
 	}
 }
 

@@ -35,17 +35,6 @@ func TestShortLogIsInAPackBeforeItsExitIsReported(t *testing.T) {
 	}
 }
 
-// While the cluster can still go back to an older version, every log has the files that this version reads.
-func TestNoPacksBelowTheirLevel(t *testing.T) {
-	tier.Medium(t)
-	b := newTestRunner(t, func(c *Config) { c.Level = func() int { return output.Packs.Level - 1 } })
-	for _, spec := range []*task.Spec{command("echo", "short"), command("true")} {
-		if x, _ := b.run(spec); b.logBytes(x) == 0 {
-			t.Errorf("%q has no log file", spec.Stages[0].Command)
-		}
-	}
-}
-
 // The journal of the guard keeps the short log of a task that ends while the node is down.
 func TestShortLogOfATaskThatEndsWithoutTheNode(t *testing.T) {
 	tier.Medium(t)

@@ -34,7 +34,6 @@ func newPowerlessRunner(t *testing.T) *testRunner {
 	return newTestRunner(t, func(c *Config) {
 		c.Exe = exe
 		c.NoCgroups = true
-		c.Level = func() int { return task.NamedSurvivors.Level }
 	})
 }
 

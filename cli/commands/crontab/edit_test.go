@@ -74,21 +74,17 @@ func TestEditOfAGuardLineIsProposedUntilItIsMade(t *testing.T) {
 	}
 }
 
-func TestDaemonOutlivesItsRunIfTheClusterAllows(t *testing.T) {
+func TestDaemonOutlivesItsRun(t *testing.T) {
 	const keepAlive = "cd / && pgrep x || nohup backup &"
 	const crontab = "@daily " + keepAlive + "\n@daily rsync"
 	h := newHouse()
-	h.stopsDaemons = "a machine is old"
-	p := h.expect(t, crontab, "new backup-nas, new rsync-nas")
-	if level := p.items[0].spec.Newest().Level; level > 8 || h.script("backup-nas") != "trap wait EXIT; "+keepAlive || !strings.Contains(p.notes(), "daemon") {
-		t.Errorf("level %d, script %s, notes: %s", level, h.script("backup-nas"), p.notes())
+	h.add(crontab)
+	for _, spec := range h.specs { // as 0.7.0 has imported them
+		spec.Stages[0].LeaveRunning = false
 	}
-	if edits := h.pasteEdits(t, h.add(crontab)); edits != 0 {
-		t.Errorf("%d edits in an old cluster", edits)
-	}
+	h.specs["backup-nas"].Stages[0].Command[2] = "trap wait EXIT; " + keepAlive
 
-	h.stopsDaemons = ""
-	p = h.expect(t, crontab, "exists backup-nas, exists rsync-nas")
+	p := h.expect(t, crontab, "exists backup-nas, exists rsync-nas")
 	if edits := h.pasteEdits(t, p); edits != 1 || !p.items[1].lacksLeave {
 		t.Errorf("%d edits: %s", edits, p.notes())
 	}
@@ -139,9 +135,9 @@ func TestOnlyALineThatGoesOnAfterItsBackgroundCanFailBesideIt(t *testing.T) {
 func TestLineThatWasTakenForCronieKeepsItsSchedule(t *testing.T) {
 	const crontab = "0 3 */2 * * backup $(date +%F)\n0 4 * * * rsync a \\\n b"
 	h := newHouse()
-	h.dialect, h.stopsDaemons = cronie, "as in 0.7.0"
+	h.dialect = cronie
 	h.expect(t, crontab, "new backup-nas, new rsync-a-nas, refused")
-	h.dialect, h.stopsDaemons = busyBox, ""
+	h.dialect = busyBox
 	h.pasteEdits(t, h.expect(t, crontab, "exists backup-nas, exists rsync-a-nas"))
 	s := h.specs["backup-nas"].Schedule
 	if h.script("backup-nas") != "backup $(date +%F)" || h.script("rsync-a-nas") != "rsync a  b" || s.Cron != "0 3 2-31/2 * *" || s.Overlap != task.OverlapSkip {

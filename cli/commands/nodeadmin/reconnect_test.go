@@ -11,20 +11,12 @@ import (
 )
 
 func TestJoinSaysWhatItHasDoneAboutAVPN(t *testing.T) {
-	for _, c := range []struct {
-		use   apitype.VPNUse
-		level int
-		want  string
-	}{
-		{apitype.VPNAllowed, vpnLevel, "lanjobs join LAN-ADDRESS"},
-		{apitype.VPNAllowed, vpnLevel - 1, "0.13.0"},
-		{apitype.VPNWithdrawn, vpnLevel, "no longer"},
-	} {
-		if got := vpnLine(c.use, c.level); !strings.Contains(got, c.want) {
-			t.Errorf("%s at level %d: got %q, want %q in it", c.use, c.level, got, c.want)
+	for use, want := range map[apitype.VPNUse]string{apitype.VPNAllowed: "lanjobs join LAN-ADDRESS", apitype.VPNWithdrawn: "no longer"} {
+		if got := vpnLine(use); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q in it", use, got, want)
 		}
 	}
-	if got := vpnLine("", vpnLevel); got != "" {
+	if got := vpnLine(""); got != "" {
 		t.Errorf("without a VPN, got %q, want nothing", got)
 	}
 }
@@ -33,7 +25,7 @@ func TestQuietJoinReportsOnlyTheLossOfAVPN(t *testing.T) {
 	for use, wantsText := range map[apitype.VPNUse]bool{"": false, apitype.VPNAllowed: false, apitype.VPNWithdrawn: true} {
 		var stderr strings.Builder
 		quiet := &screen.Screen{Stderr: &stderr, Quiet: true, Getenv: func(string) string { return "" }}
-		noteVPN(&command.Call{Report: report.New(quiet)}, use, vpnLevel)
+		noteVPN(&command.Call{Report: report.New(quiet)}, use)
 		if got := stderr.String(); (got != "") != wantsText {
 			t.Errorf("%q: got %q on stderr, want a text: %v", use, got, wantsText)
 		}

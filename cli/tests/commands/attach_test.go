@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"lanjobs/cli/terminal/exit"
-	"lanjobs/node/machine/callers"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport/apitest"
@@ -317,7 +316,6 @@ func TestStepWaitsForTheJobOfAKilledCommandInItsFolder(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newAttachMachine(t)
-			b.api.view.Level = callers.Level
 			ownDir := b.w.Machine.DataDir() + "-run"
 			if err := errors.Join(os.MkdirAll(ownDir, 0o700), os.WriteFile(filepath.Join(ownDir, "callers.lock"), nil, 0o600)); err != nil {
 				t.Fatal(err)
@@ -348,7 +346,6 @@ func TestOnlyAStepThatStartsOnceAndHasNoKeyIsTiedToItsCommand(t *testing.T) {
 	for set, want := range map[string]bool{"name=step": true, "idempotency_key=k": false, "on_stop=rerun": false} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newAttachMachine(t)
-			b.api.view.Level = callers.Level
 			ownDir := b.w.Machine.DataDir() + "-run"
 			if err := errors.Join(os.MkdirAll(ownDir, 0o700), os.WriteFile(filepath.Join(ownDir, "callers.lock"), nil, 0o600)); err != nil {
 				t.Fatal(err)

@@ -8,12 +8,6 @@ import (
 	"lanjobs/task"
 )
 
-func (o *office) upgradeForRepairs(ids ...task.NodeID) {
-	for _, id := range ids {
-		o.do(&fsm.RegisterNode{Info: task.NodeInfo{ID: id, Name: string(id), Slots: 1, Level: task.RepairAlerts.Level}, Incarnation: 2})
-	}
-}
-
 func (o *office) repair(id task.NodeID) {
 	o.t.Helper()
 	commands, err := Repaired(o.s, id)
@@ -26,7 +20,6 @@ func (o *office) repair(id task.NodeID) {
 // repairedOffice returns a cluster that has just heard of a repair on pi.
 func repairedOffice(t *testing.T) *office {
 	o := newOffice(t, "nas", "pi")
-	o.upgradeForRepairs("nas", "pi")
 	o.repair("pi")
 	o.pass(5 * time.Minute)
 	o.expect("log_repaired node=pi", "opened log_repaired")
@@ -56,16 +49,7 @@ func TestAcknowledgedRepairEndsAndTheNextIsToldAgain(t *testing.T) {
 
 func TestRepairOpensNothingIfItsRuleIsOff(t *testing.T) {
 	o := newOffice(t, "pi")
-	o.upgradeForRepairs("pi")
 	o.s.Alerts.Rules = []fsm.RuleSetting{{Rule: task.RuleLogRepaired, Severity: task.SeverityOff}}
 	o.repair("pi")
 	o.expect("", "")
-}
-
-func TestRepairWaitsForTheUpgradeOfAllMembers(t *testing.T) {
-	o := newOffice(t, "nas", "pi")
-	o.upgradeForRepairs("pi")
-	if _, err := Repaired(o.s, "pi"); err == nil {
-		t.Error("the report is accepted, although nas would close the alert if it led")
-	}
 }

@@ -11,7 +11,7 @@ import (
 
 // cluster returns this machine, mini, with a machine nas that has a kind of folder.
 func cluster(nas folderKind, usesFolder bool) *surroundings {
-	return &surroundings{level: task.Typed.Level, members: 2, home: "mini", usesFolder: usesFolder,
+	return &surroundings{members: 2, home: "mini", usesFolder: usesFolder,
 		machines: []machine{{name: "mini", ready: true, folder: sameFolder}, {name: "nas", ready: true, folder: nas}}}
 }
 
