@@ -33,8 +33,7 @@ func TestStepWithoutHomeFindsTheRunningNodeOfItsAccount(t *testing.T) {
 				store.Close()
 			}
 			if c.fallbackHasNode {
-				self, err := identity.New("old")
-				if err := errors.Join(err, self.Save(fallback)); err != nil {
+				if err := identity.New("old").Save(fallback); err != nil {
 					t.Fatal(err)
 				}
 			}

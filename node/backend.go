@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"lanjobs/fsm"
@@ -40,7 +40,7 @@ func (inst *instance) newAPI(audit *observe.Audit) (*api.API, error) {
 	}
 	return api.New(api.Config{Self: inst.identity.NodeID, Name: inst.identity.Name, Cluster: inst.identity.Cluster.Name, Version: inst.cfg.Version, Clock: inst.core.clocks.Common(), Log: inst.cfg.Log,
 		Ledger: backend{inst}, Leader: inst.core.leader, Peers: backend{inst}, Machine: backend{inst}, Process: process, Doctor: backend{inst}, Pairing: pairing, Audit: audit, Notices: inst.notices, Metrics: inst.metrics, History: inst.history,
-		Files: inst.files, NeedLeader: inst.core.NeedLeader, WakeFully: inst.core.WakeFully, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewString()) }})
+		Files: inst.files, NeedLeader: inst.core.NeedLeader, WakeFully: inst.core.WakeFully, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewV4().String()) }})
 }
 
 // actingAs returns this node's API for a caller with the rights of an admin. The audit log shows the caller under the given name.

@@ -66,10 +66,7 @@ func TestUnauthorizedRequestsWriteNothing(t *testing.T) {
 	if err := m.core.commit(ctx, &fsm.CreateToken{ID: "login", Hash: identity.HashSecret(login.Secret), TTL: task.Hour, Uses: 1, Role: fsm.RoleViewer}); err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := identity.New("mallory")
-	if err != nil {
-		t.Fatal(err)
-	}
+	stranger := identity.New("mallory")
 	joining := join.Config{Peer: cfg.Listen, Identity: stranger, Info: task.NodeInfo{ID: stranger.NodeID, Name: "mallory", Level: fsm.Level, Version: "1", OS: "linux", Arch: "amd64"},
 		Net: transport.DialTCP, Clock: sysclock.New()}
 	before := m.core.Raft.Library.LastIndex()

@@ -22,10 +22,7 @@ import (
 // bareInstance is a machine of a cluster without network and Raft, whose ledger has applied some commands.
 func bareInstance(t *testing.T, cmds ...fsm.Command) *instance {
 	t.Helper()
-	id, err := identity.New("here")
-	if err != nil {
-		t.Fatal(err)
-	}
+	id := identity.New("here")
 	id.Cluster.Name = "home"
 	cfg := local.DefaultConfig()
 	cfg.DataDir = t.TempDir()

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -72,10 +73,7 @@ func (l *lan) member(t testing.TB, name string) *identity.Identity {
 
 func issue(t testing.TB, info identity.ClusterInfo, ca *identity.CA, name string) *identity.Identity {
 	t.Helper()
-	i, err := identity.New(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New(name)
 	csr, err := i.CSR()
 	if err != nil {
 		t.Fatal(err)
@@ -185,7 +183,7 @@ func (l *lan) stationAt(t testing.TB, ln net.Listener, i *identity.Identity, clo
 func (s *station) refusals() []*transport.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]*transport.Refusal(nil), s.refused...)
+	return slices.Clone(s.refused)
 }
 
 // background runs f until the test ends.

@@ -160,8 +160,8 @@ func removedIsPutOut(t *testing.T, alpn string) {
 
 	// A removed node that dials a member is told that it was removed.
 	_, err := a.dialer.Dial(t.Context(), b.id, alpn)
-	var refusal *transport.Refusal
-	if !errors.As(err, &refusal) || !errors.Is(err, transport.ErrRemoved) || refusal.By != b.id {
+	refusal, refused := errors.AsType[*transport.Refusal](err)
+	if !refused || !errors.Is(err, transport.ErrRemoved) || refusal.By != b.id {
 		t.Errorf("dial by the removed node: %v, want ErrRemoved by b", err)
 	}
 	if _, err := b.dialer.DialAddr(t.Context(), a.addr, alpn); !errors.Is(err, transport.ErrRemoved) {
@@ -177,10 +177,7 @@ func removedIsPutOut(t *testing.T, alpn string) {
 
 func TestIssueSignsOnlyForNodes(t *testing.T) {
 	l := newLAN(t, "home")
-	i, err := identity.New("a")
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New("a")
 	csr, err := i.CSR()
 	if err != nil {
 		t.Fatal(err)

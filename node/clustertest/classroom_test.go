@@ -96,11 +96,9 @@ func (r *classroom) newAddress() string {
 // newComputer returns a computer with a certificate. As with real ids, the order of the ids is not that of the joins.
 func (r *classroom) newComputer() *computer {
 	id := task.NodeID(fmt.Sprintf("%08x-0000-4000-8000-%012d", r.rand.Uint32(), len(r.computers)+1))
-	self, err := identity.New(string(id))
-	if err == nil {
-		self.NodeID = id
-		err = r.ca.Admit(self, r.info)
-	}
+	self := identity.New(string(id))
+	self.NodeID = id
+	err := r.ca.Admit(self, r.info)
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -14,8 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
@@ -42,7 +41,7 @@ type CA struct {
 
 // NewCluster generates the id, the shared keys and the certificate authority of a new cluster.
 func NewCluster(name string) (ClusterInfo, *CA, error) {
-	id := uuid.NewString()
+	id := uuid.NewV4().String()
 	ca, err := NewCA(id, name)
 	if err != nil {
 		return ClusterInfo{}, nil, fmt.Errorf("create the cluster's certificate authority: %w", err)

@@ -24,10 +24,7 @@ func newCluster(t testing.TB, name string) *cluster {
 // member makes a node with a certificate of the cluster.
 func (c *cluster) member(t testing.TB, name string) *identity.Identity {
 	t.Helper()
-	i, err := identity.New(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New(name)
 	csr, err := i.CSR()
 	if err != nil {
 		t.Fatal(err)

@@ -8,8 +8,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/task/text/paste"
@@ -110,7 +109,8 @@ func nameIn(chain []*x509.Certificate) (cluster, path string) {
 func nodeIn(chain []*x509.Certificate) (cluster string, id task.NodeID, ok bool) {
 	cluster, path := nameIn(chain)
 	path = strings.TrimPrefix(path, "/")
-	return cluster, task.NodeID(path), cluster != "" && uuid.Validate(path) == nil
+	_, err := uuid.Parse(path)
+	return cluster, task.NodeID(path), cluster != "" && err == nil
 }
 
 // signedBy verifies that a trusted authority signed a certificate. It uses a fixed date, so that a wrong clock has no effect.

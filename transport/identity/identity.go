@@ -13,8 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/task/system/fileop"
@@ -69,9 +68,9 @@ func (e *FormatError) Error() string {
 }
 
 // New returns the identity of a new node that does not belong to a cluster yet.
-func New(name string) (*Identity, error) {
-	id, err := uuid.NewRandom()
-	return &Identity{NodeID: task.NodeID(id.String()), Name: name, Machine: MachineFingerprint(), key: newPrivateKey()}, err
+func New(name string) *Identity {
+	id := uuid.NewV4()
+	return &Identity{NodeID: task.NodeID(id.String()), Name: name, Machine: MachineFingerprint(), key: newPrivateKey()}
 }
 
 // Member reports whether the node belongs to a cluster.

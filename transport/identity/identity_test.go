@@ -10,8 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest"
@@ -24,10 +23,7 @@ func TestIdentitySaveAndLoad(t *testing.T) {
 	if _, err := identity.Load(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("no node yet: %v", err)
 	}
-	i, err := identity.New("mini-1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New("mini-1")
 	if err := i.Save(dir); err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +31,7 @@ func TestIdentitySaveAndLoad(t *testing.T) {
 	if err != nil || alone.NodeID != i.NodeID || alone.Name != "mini-1" || alone.Member() {
 		t.Fatalf("before a cluster: %+v, %v", alone, err)
 	}
-	if u, err := uuid.Parse(string(i.NodeID)); err != nil || u.Version() != 4 {
+	if u, err := uuid.Parse(string(i.NodeID)); err != nil || u[6]>>4 != 4 { // version 4 is random
 		t.Errorf("node id %s", i.NodeID)
 	}
 
@@ -82,15 +78,12 @@ func TestIdentitySaveAndLoad(t *testing.T) {
 func TestCopiedFolderIsRefused(t *testing.T) {
 	t.Setenv("LANJOBS_MACHINE_ID", "here")
 	dir := t.TempDir()
-	i, err := identity.New("mini-1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New("mini-1")
 	if err := i.Save(dir); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("LANJOBS_MACHINE_ID", "there")
-	_, err = identity.Load(dir)
+	_, err := identity.Load(dir)
 	p, ok := errors.AsType[*task.Problem](err)
 	if !ok || !errors.Is(err, task.ErrConflict) || !strings.HasPrefix(p.Detail, "this data folder was copied from another machine") {
 		t.Errorf("copied folder: %v", err)
@@ -120,10 +113,8 @@ func TestCopiedFolderIsRefused(t *testing.T) {
 func TestACopyBesideItsOriginalIsRefused(t *testing.T) {
 	place := t.TempDir()
 	data, other := filepath.Join(place, "data"), filepath.Join(place, "other")
-	i, err := identity.New("mini-1")
-	if err == nil {
-		err = i.Save(data)
-	}
+	i := identity.New("mini-1")
+	err := i.Save(data)
 	if err == nil {
 		err = os.CopyFS(other, os.DirFS(data))
 	}
@@ -280,10 +271,7 @@ func TestSaveReplacesAnExistingIdentity(t *testing.T) {
 	l := newCluster(t, "home")
 	member := func(dir string) *identity.Identity {
 		t.Helper()
-		i, err := identity.New("mini-1")
-		if err != nil {
-			t.Fatal(err)
-		}
+		i := identity.New("mini-1")
 		csr, err := i.CSR()
 		if err != nil {
 			t.Fatal(err)
@@ -315,7 +303,7 @@ func TestSaveReplacesAnExistingIdentity(t *testing.T) {
 	if err := errors.Join(os.Remove(blocked), os.MkdirAll(filepath.Join(blocked, "in the way"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	if other, err := identity.New("mini-1"); err != nil || other.Save(dir) == nil || string(read("node.key")) != string(oldKey) {
+	if err := identity.New("mini-1").Save(dir); err == nil || string(read("node.key")) != string(oldKey) {
 		t.Errorf("the old key went before the new identity came: %v", err)
 	}
 	if err := os.RemoveAll(blocked); err != nil {

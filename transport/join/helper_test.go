@@ -39,10 +39,7 @@ func newLAN(t testing.TB, name string) *lan {
 // member makes a node with a certificate of the cluster.
 func (l *lan) member(t testing.TB, name string) *identity.Identity {
 	t.Helper()
-	i, err := identity.New(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New(name)
 	csr, err := i.CSR()
 	if err != nil {
 		t.Fatal(err)

@@ -64,10 +64,7 @@ func (r *reception) heard() []join.Request {
 // joiner returns the configuration of a machine that wants to join.
 func joiner(t *testing.T, peer, token string) join.Config {
 	t.Helper()
-	i, err := identity.New("pc-win")
-	if err != nil {
-		t.Fatal(err)
-	}
+	i := identity.New("pc-win")
 	return join.Config{
 		Peer: peer, Token: token, Identity: i, Info: task.NodeInfo{ID: i.NodeID, Name: "pc-win"},
 		Addrs: []string{"10.0.0.7:7420"}, Net: transport.DialTCP, Clock: memnet.NewClock(),

@@ -8,8 +8,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/transport"

@@ -71,8 +71,7 @@ func playWith(t *testing.T, walls []wall, prepare func(*lan), test func(l *lan, 
 		info, ca, err := identity.NewCluster("home")
 		l.must(err)
 		for _, w := range walls {
-			self, err := identity.New("node")
-			l.must(err)
+			self := identity.New("node")
 			csr, err := self.CSR()
 			l.must(err)
 			cert, err := ca.Issue(csr, self.NodeID)

@@ -17,10 +17,7 @@ func joinedFolder(t *testing.T, name string) (dataDir, token string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	self, err := identity.New(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	self := identity.New(name)
 	dataDir = filepath.Join(t.TempDir(), "data")
 	if err := errors.Join(local.MakeFolder(dataDir), ca.Admit(self, cluster), self.Save(dataDir)); err != nil {
 		t.Fatal(err)

@@ -280,10 +280,7 @@ func TestServeWarnsThatAMemberKeepsItsName(t *testing.T) {
 // settle writes the identity of a node that does not run to the data folder.
 func (b *fakeMachine) settle(cluster string) {
 	b.t.Helper()
-	self, err := identity.New("mini-1")
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	self := identity.New("mini-1")
 	if cluster != "" {
 		info, ca, err := identity.NewCluster(cluster)
 		if err != nil {

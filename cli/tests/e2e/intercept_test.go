@@ -32,10 +32,7 @@ func intercept(l *harness.Lab, listen, member string) {
 	if err != nil {
 		l.T.Fatal(err)
 	}
-	i, err := identity.New("a")
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	i := identity.New("a")
 	csr, err := i.CSR()
 	if err != nil {
 		l.T.Fatal(err)

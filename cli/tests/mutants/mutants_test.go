@@ -40,7 +40,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"only committed entries are applied", "transport/raftnet", "limitCommit", "return"},
 	{"damage is never applied", "node/raft/raftstore", "checksumOf", "return nil"},
 	{"a rejoin can be repeated", "node/members/admission", "rejoinCommands", "q.KeepOldID = false"},
-	{"a rejoin can be repeated", "node/members/joining", "openSuccessor", "return identity.New(old.Name)"},
+	{"a rejoin can be repeated", "node/members/joining", "openSuccessor", "return identity.New(old.Name), nil"},
 	{"who has lost its log does not vote", "node/raft/raftstore", "Stores.checkMark", "return nil"},
 	{"histories do not mix", "transport", "callServer.checkGeneration", "return nil"},
 	{"two histories are never silent", "node/raft/histories", "Witness.Dispute", "return"},

@@ -13,8 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"lanjobs/task"
 	"lanjobs/task/system/reading"
@@ -92,7 +91,7 @@ func nvidiaCard(line string, machineMB int) (c card, ok bool) {
 	c.Index, _ = strconv.Atoi(m[1]) // the pattern allows only digits
 	c.integrated = c.Jetson()
 	if !cudaID().MatchString(c.ID) {
-		if !c.SharesMemory() && uuid.Validate(c.ID) != nil { // a GPU that has failed has a complaint there
+		if _, err := uuid.Parse(c.ID); err != nil && !c.SharesMemory() { // a GPU that has failed has a complaint there
 			return c, false
 		}
 		c.ID = strconv.Itoa(c.Index) // a Jetson's UUID lacks the prefix GPU-

@@ -28,10 +28,7 @@ func TestHasMovedIgnoresMadeUpAddresses(t *testing.T) {
 
 func TestConfirmMachineMakesACopyTheOriginal(t *testing.T) {
 	dir := t.TempDir()
-	self, err := identity.New("pi")
-	if err != nil {
-		t.Fatal(err)
-	}
+	self := identity.New("pi")
 	mark := func(s *Store) error { return s.SetOrigin(Origin{Original: "10.0.0.2:7420"}) }
 	if err := errors.Join(ReplaceNode(dir, self, Settings{}, mark), ConfirmMachine(dir)); err != nil {
 		t.Fatal(err)

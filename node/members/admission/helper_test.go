@@ -110,10 +110,7 @@ func (l *pairingLAN) elect() {
 // serve starts a machine's server with the given handler for /v1/pair.
 func (l *pairingLAN) serve(name string, info identity.ClusterInfo, ca *identity.CA, ask func(context.Context, join.PairRequest, string) (join.PairReply, error)) {
 	l.t.Helper()
-	i, err := identity.New(name)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	i := identity.New(name)
 	csr, err := i.CSR()
 	if err != nil {
 		l.t.Fatal(err)
@@ -165,10 +162,7 @@ func (l *pairingLAN) join(name, peer string) *stranger {
 // joinAs is like join, but the host name differs from the node name.
 func (l *pairingLAN) joinAs(name, from, peer string) *stranger {
 	l.t.Helper()
-	i, err := identity.New(name)
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	i := identity.New(name)
 	return l.stranger(i.NodeID, func(ctx context.Context, s *stranger) {
 		grant, err := join.Pair(ctx, join.PairConfig{Show: s.show, Say: s.say,
 			Peer: peer, Identity: i, Clock: l.clock, Net: l.from(from),

@@ -41,10 +41,7 @@ func TestPairingWorksThroughAnHonestRelay(t *testing.T) {
 
 // Pairing fails if a faulty or compromised member alters a message that it forwards.
 func TestPairingAltered(t *testing.T) {
-	own, err := identity.New("evil")
-	if err != nil {
-		t.Fatal(err)
-	}
+	own := identity.New("evil")
 	csr, err := own.CSR()
 	if err != nil {
 		t.Fatal(err)

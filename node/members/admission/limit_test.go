@@ -87,10 +87,7 @@ func (l slowLedger) Propose(ctx context.Context, c fsm.Command) (fsm.Result, err
 }
 
 func (r *reception) request(name string) *join.Request {
-	i, err := identity.New(name)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	i := identity.New(name)
 	csr, err := i.CSR()
 	if err != nil {
 		r.t.Fatal(err)

@@ -205,10 +205,7 @@ func TestPairingLoginRefused(t *testing.T) {
 // A login request with an invalid or misleading name or role is refused before anybody types a code.
 func TestPairingValidatesLoginClaims(t *testing.T) {
 	pairing(t, func(t *testing.T, l *pairingLAN) {
-		i, err := identity.New("x")
-		if err != nil {
-			t.Fatal(err)
-		}
+		i := identity.New("x")
 		csr, err := i.CSR()
 		if err != nil {
 			t.Fatal(err)

@@ -32,9 +32,8 @@ func CreateCluster(cfg local.Config, name string) (*apitype.InitView, error) {
 	defer store.Close()
 	self, err := identity.Load(cfg.DataDir)
 	if errors.Is(err, fs.ErrNotExist) {
-		self, err = identity.New(cfg.Name)
-	}
-	if err != nil {
+		self = identity.New(cfg.Name)
+	} else if err != nil {
 		return nil, err
 	}
 	return Found(cfg, store, self, name)

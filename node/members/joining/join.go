@@ -74,10 +74,7 @@ func newJoiner(ctx context.Context, cfg local.Config, peer string, worker bool) 
 	if err := local.CheckStart(cfg); err != nil {
 		return nil, err
 	}
-	self, err := identity.New(cfg.Name)
-	if err != nil {
-		return nil, err
-	}
+	self := identity.New(cfg.Name)
 	peer = FindPeer(ctx, cfg, peer)
 	if err := checkNotListed(ctx, cfg, peer); err != nil {
 		return nil, err

@@ -56,10 +56,7 @@ func openSuccessor(dir string, old *identity.Identity) (*identity.Identity, erro
 	if err == nil && next.NodeID != old.NodeID {
 		return next, nil
 	}
-	next, err = identity.New(old.Name)
-	if err != nil {
-		return nil, err
-	}
+	next = identity.New(old.Name)
 	return next, next.Save(dir)
 }
 

@@ -34,11 +34,11 @@ type rejoinScene struct {
 }
 
 func newRejoinScene(t *testing.T) *rejoinScene {
-	cluster, ca, clusterErr := identity.NewCluster("home")
-	old, err := identity.New("pi")
-	if err := errors.Join(clusterErr, err); err != nil {
+	cluster, ca, err := identity.NewCluster("home")
+	if err != nil {
 		t.Fatal(err)
 	}
+	old := identity.New("pi")
 	s := &rejoinScene{t: t, dataDir: t.TempDir(), old: old, state: fsm.New()}
 	s.apply(&fsm.InitCluster{ID: cluster.ID, Name: "home", CACert: []byte(cluster.CACert), CAKey: ca.Marshal()})
 	s.apply(&fsm.AdmitNode{Node: old.NodeID, Name: "pi"})

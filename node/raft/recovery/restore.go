@@ -93,10 +93,7 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 
 // newMember creates a node identity and signs its certificate with the CA key from the backup.
 func newMember(name string, c *fsm.Cluster) (*identity.Identity, *identity.CA, error) {
-	self, err := identity.New(name)
-	if err != nil {
-		return nil, nil, err
-	}
+	self := identity.New(name)
 	ca, err := identity.ParseCA(c.CAKey)
 	if err != nil {
 		return nil, nil, err
