@@ -23,12 +23,11 @@ type helpPage struct {
 // helpPages returns all help that is written for people.
 func helpPages() (pages []helpPage) {
 	for _, r := range recipe.Views() {
-		var text strings.Builder
-		text.WriteString(r.Description)
+		lines := []string{r.Description}
 		for _, p := range r.Params {
-			text.WriteString("\n" + p.Name + " " + p.Help)
+			lines = append(lines, p.Name+" "+p.Help)
 		}
-		pages = append(pages, helpPage{command: "lanjobs run " + r.Name + " --help", title: r.Description, text: text.String()})
+		pages = append(pages, helpPage{command: "lanjobs run " + r.Name + " --help", title: r.Description, text: strings.Join(lines, "\n")})
 	}
 	for _, name := range topicNames() {
 		text, _ := topic(name)

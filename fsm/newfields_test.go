@@ -149,7 +149,7 @@ type releasedFields struct {
 // lacking returns the fields that the release does not have, without those inside them.
 func (r releasedFields) lacking(fields []filledField) []filledField {
 	return slices.DeleteFunc(slices.Clone(fields), func(f filledField) bool {
-		parent := f.path[:strings.LastIndex(f.path, ".")]
+		parent, _, _ := strings.CutLast(f.path, ".")
 		return r.has[f.path] || !r.has[parent]
 	})
 }

@@ -139,12 +139,12 @@ func TestRefusalReasonsRoundTrip(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := transport.ReadVerdict(&wire, "by", "to")
-		var r *transport.Refusal
+		r, refused := errors.AsType[*transport.Refusal](err)
 		switch {
 		case reason == nil && err != nil:
 			t.Errorf("welcome became %v", err)
 		case reason == nil:
-		case !errors.As(err, &r) || r.By != "by" || r.To != "to":
+		case !refused || r.By != "by" || r.To != "to":
 			t.Errorf("%v became %v", reason, err)
 		case reason != odd && !errors.Is(err, reason), reason == odd && r.Reason.Error() != odd.Error():
 			t.Errorf("%v became %v", reason, err)

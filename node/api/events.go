@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"maps"
 	"math"
 	"net/http"
 	"net/url"
@@ -129,7 +128,7 @@ func (h *eventHandlers) followLeader(ctx context.Context, q *request, f observe.
 	for s.write(nil) == nil && !ok && async.Sleep(ctx, h.clock, followPoll) {
 		newest, ok = ask(url.Values{"tail": {"1"}})
 	}
-	end, query := observe.Position{Index: newest.Index, N: math.MaxInt32}, maps.Clone(q.query)
+	end, query := observe.Position{Index: newest.Index, N: math.MaxInt32}, q.query.Clone()
 	query.Del("follow")
 	if onlyNewEvents(f) {
 		query.Set("after", end.String())

@@ -29,8 +29,7 @@ func (h *jobHandlers) listFolds(_ context.Context, q *request) (*apitype.FoldLis
 			query.WasListed = after.passed(&v.Jobs)
 		}
 		page := folds.Choose(&v.Jobs, query)
-		out := apitype.FoldList{Folds: page.Folds,
-			List: newList[apitype.JobView](v, "FoldList")}
+		out := apitype.FoldList{List: newList[apitype.JobView](v, "FoldList"), Folds: page.Folds}
 		for _, j := range page.Jobs {
 			out.Items = append(out.Items, v.JobView(j))
 		}

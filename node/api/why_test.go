@@ -125,8 +125,7 @@ func TestWhyAShardWaitsForAnotherMachine(t *testing.T) {
 // With balance "modulo", shards still belong to a machine that has just died. The explanation must not claim that it will take them.
 func TestWhyAShardWaitsForAMachineThatIsQuiet(t *testing.T) {
 	c := newCluster(t)
-	balance := task.BalanceModulo
-	c.do(0, &fsm.SetQueue{Name: "mod", Balance: &balance})
+	c.do(0, &fsm.SetQueue{Name: "mod", Balance: new(task.BalanceModulo)})
 	c.submit("name: m\nqueue: mod\nshards: 2\nplacement: {require: [\"node in (nas,pc-win)\"]}\nrun: echo\n")
 	c.run("n3", "j7k3q9", 0, 0)
 	c.seen["n4"] = leader.Seen{Ago: 28 * time.Second}

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"fmt"
 	"math/rand"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -100,7 +101,7 @@ func TestTheLastMachineAwakeGoesOn(t *testing.T) {
 func TestSilentMachinesLoseTheirVotes(t *testing.T) {
 	tier.Long(t)
 	nights(t, func(e *evening) {
-		awake := append([]*machine{}, e.machines...)
+		awake := slices.Clone(e.machines)
 		var wakes []func()
 		for len(awake) > 1 {
 			i := e.r.Intn(len(awake))

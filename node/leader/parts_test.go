@@ -68,8 +68,7 @@ func TestAnAbandonedListLeavesNothing(t *testing.T) {
 		if _, errs := o.l.SubmitAll(ctx, []fsm.SubmitJob{longJob("long", task.MaxSpecBytes)}); !errors.Is(errs[0], task.ErrNoLeader) {
 			t.Fatal(errs)
 		}
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		o.log.Read(func(s *fsm.State) {
 			if s.Jobs.NextSeq() != 0 || s.NeededLevel() != task.FirstLevel {
 				t.Errorf("%d jobs, level %d", s.Jobs.NextSeq(), s.NeededLevel())

@@ -121,8 +121,7 @@ func TestDuplicateWritesDoNotRestoreOldValues(t *testing.T) {
 		if len(r.Inputs) != 1 || r.Inputs[0].Value != "new" {
 			t.Errorf("outputs %+v", r.Inputs)
 		}
-		zero := uint64(0)
-		put := &transport.StatePutRequest{Ref: a.Ref(), Fence: a.Fence, RequestID: "3", Key: "k", Value: []byte("v"), IfVersion: &zero}
+		put := &transport.StatePutRequest{Ref: a.Ref(), Fence: a.Fence, RequestID: "3", Key: "k", Value: []byte("v"), IfVersion: new(uint64(0))}
 		for range 2 {
 			var v transport.StateValue
 			if o.call("b", transport.MethodStatePut, put, &v); v.Version != 1 {

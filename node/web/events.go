@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -30,7 +29,7 @@ type namedEvent struct {
 func events(v *visit) any {
 	query := v.params("kind", "job", "node")
 	query.Set("tail", "100")
-	return eventsData{query, v.events(maps.Clone(query))}
+	return eventsData{query, v.events(query.Clone())}
 }
 
 // defaultEventKinds returns the kinds of events that pages show by default. It omits lease renewals and checkpoints, which are too frequent.

@@ -111,7 +111,7 @@ func linkFolds(rows []*jobRow, list url.Values) {
 		query := url.Values{}
 		maps.Copy(query, list)
 		query.Del("open")
-		named := maps.Clone(query)
+		named := query.Clone()
 		named.Del("after")
 		named.Set("name", r.Name)
 		r.NameLink = withQuery("/jobs", named)

@@ -4,6 +4,7 @@ import (
 	"html"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -313,11 +314,7 @@ func TestEventsMarkTopicsAsStale(t *testing.T) {
 	} {
 		topics := map[string]bool{}
 		addTopics(topics, &task.Event{Kind: kind, Job: "j1"})
-		var got []string
-		for topic := range topics {
-			got = append(got, topic)
-		}
-		if slices.Sort(got); !slices.Equal(got, want) {
+		if got := slices.Sorted(maps.Keys(topics)); !slices.Equal(got, want) {
 			t.Errorf("%s makes %q old, want %q", kind, got, want)
 		}
 	}

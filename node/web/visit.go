@@ -85,7 +85,7 @@ func (v *visit) askedShard() apitype.ShardView {
 
 // params returns a copy of the page's query with only the named, non-empty parameters.
 func (v *visit) params(names ...string) url.Values {
-	query := maps.Clone(v.query)
+	query := v.query.Clone()
 	maps.DeleteFunc(query, func(name string, values []string) bool { return values[0] == "" || !slices.Contains(names, name) })
 	return query
 }

@@ -361,8 +361,7 @@ func (l *leaseCluster) until(limit time.Duration, what string, ok func() bool) {
 
 // sleep advances virtual time and then waits until all goroutines are blocked.
 func (l *leaseCluster) sleep(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 func (l *leaseCluster) succeeded(n int) func() bool {

@@ -165,8 +165,7 @@ func TestLogCopiesAreRateLimited(t *testing.T) {
 		}
 		start := time.Now()
 		l.ends(1, w)
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		if l.stores.bytes < 8_000_000 {
 			t.Errorf("only %d bytes were copied", l.stores.bytes)
 		}
@@ -184,8 +183,7 @@ func TestLastOutputIsCopiedWhenTheNodeStops(t *testing.T) {
 		l.setBackup("nas")
 		w := l.starts(1)
 		l.t.Cleanup(func() { w.Close() })
-		time.Sleep(copyEvery + copyPause)
-		synctest.Wait()
+		synctest.Sleep(copyEvery + copyPause)
 		w.Append(output.StreamOut, []byte("last words\n"))
 	})
 	if p, err := (&output.Folder{Dir: filepath.Join(stores.dir, "nas")}).Read(output.Query{Execution: "x1"}); err != nil || string(p.Data) != "last words\n" {

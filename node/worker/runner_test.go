@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -307,7 +308,7 @@ func (r *fakeRunner) alive() (out []runner.Held) {
 func (r *fakeRunner) stopped() []stopCall {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return append([]stopCall(nil), r.stops...)
+	return slices.Clone(r.stops)
 }
 
 func (r *fakeRunner) count() (starts, forgotten int) {

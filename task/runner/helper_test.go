@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -177,22 +178,12 @@ func (b *testRunner) close() {
 	b.until("everything ended", func() bool {
 		b.r.mu.Lock()
 		defer b.r.mu.Unlock()
-		return !slices.ContainsFunc(slices.Collect(valuesOf(b.r.attempts)), func(a *attempt) bool { return !a.ended })
+		return !slices.ContainsFunc(slices.Collect(maps.Values(b.r.attempts)), func(a *attempt) bool { return !a.ended })
 	})
 	if err := b.r.Close(); err != nil {
 		b.tb.Error(err)
 	}
 	noGuards(b.tb, b.cfg.Dir)
-}
-
-func valuesOf[K comparable, V any](m map[K]V) func(func(V) bool) {
-	return func(yield func(V) bool) {
-		for _, v := range m {
-			if !yield(v) {
-				return
-			}
-		}
-	}
 }
 
 // noGuards waits until all guard processes that use dir have exited.

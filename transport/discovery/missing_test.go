@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -28,7 +29,7 @@ type eavesdropper struct {
 func (e *eavesdropper) WriteTo(b []byte, to net.Addr) (int, error) {
 	if strings.Contains(to.String(), ".255:") {
 		e.mu.Lock()
-		e.sent = append(e.sent, append([]byte(nil), b...))
+		e.sent = append(e.sent, slices.Clone(b))
 		e.mu.Unlock()
 	}
 	return e.PacketConn.WriteTo(b, to)

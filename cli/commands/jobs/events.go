@@ -50,14 +50,14 @@ func runEvents(ctx context.Context, c *command.Call) error {
 	if q.Has("job") {
 		checkName(ctx, c, q.Get("job"))
 	}
-	var filters strings.Builder // printed if no event matches, so that the user can spot a mistyped filter
-	for _, name := range []string{"job", "node", "kind"} {
-		filters.WriteString(screen.Optional(" of "+name+" %q", q.Get(name)))
-	}
-	filters.WriteString(screen.Optional(" since %s", q.Get("since")))
+	// The filters are printed if no event matches, so that the user can spot a mistyped one.
+	filters := screen.Optional(" of job %q", q.Get("job")) +
+		screen.Optional(" of node %q", q.Get("node")) +
+		screen.Optional(" of kind %q", q.Get("kind")) +
+		screen.Optional(" since %s", q.Get("since"))
 	if !q.Has("since") && !q.Has("job") {
 		q.Set("since", seconds(eventsSince))
-		filters.WriteString(" in the last " + duration.Short(eventsSince.Seconds()) + "; earlier ones: --since 7d")
+		filters += " in the last " + duration.Short(eventsSince.Seconds()) + "; earlier ones: --since 7d"
 	}
 	p := &eventPrinter{c: c, all: c.Flags.Bool("audit") || c.Flags.String("kind") != ""}
 	if c.Flags.Bool("follow") {
@@ -67,7 +67,7 @@ func runEvents(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	if !p.printed {
-		c.Report.Note("lanjobs: found no events%s.", filters.String())
+		c.Report.Note("lanjobs: found no events%s.", filters)
 	}
 	return nil
 }

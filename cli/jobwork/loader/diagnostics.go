@@ -31,16 +31,16 @@ func RenderDiagnostics(c *command.Call, f *File, diags []task.Diagnostic) string
 // Unreadable returns the text of the error for a job file that cannot be read.
 func Unreadable(name string, err error) string {
 	hint := ""
-	var path *fs.PathError
+	path, hasPath := errors.AsType[*fs.PathError](err)
 	switch {
 	case name == "":
 		return "the file name is empty\n        is a shell variable unset? Write the name of a job file, or - for standard input"
 	case errors.Is(err, command.ErrDirectory):
 		hint = "\n        name a job file in that directory"
-	case errors.Is(err, fs.ErrNotExist) && errors.As(err, &path) && path.Path != name:
+	case errors.Is(err, fs.ErrNotExist) && hasPath && path.Path != name:
 		hint = "\n        looked for " + task.ShowFile(path.Path)
 	}
-	if path != nil || errors.As(err, &path) {
+	if hasPath {
 		err = path.Err
 	}
 	return fmt.Sprintf("%s: cannot be read: %v%s", name, err, hint)

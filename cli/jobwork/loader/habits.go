@@ -45,7 +45,7 @@ func (l *Loader) retypeExtra(o *Operands, extra []string) error {
 			case l.mayMeanFolder(name) && flags == nil:
 				flags = []string{"--into", name}
 			default:
-				lost.WriteString(" The line below lacks " + p.Name + ", which names one result.")
+				fmt.Fprintf(&lost, " The line below lacks %s, which names one result.", p.Name)
 			}
 			delete(values, p.Name)
 		}

@@ -73,8 +73,7 @@ func TestStatusLineBesideAPipe(t *testing.T) {
 		line.mu.Lock() // its timer writes to out too
 		out.WriteString(pipe.String())
 		line.mu.Unlock()
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		before := shown(out.String())
 		if line.Set(""); before != "a\nb2/10 done" || shown(out.String()) != "a\nb" {
 			t.Errorf("%q, then %q", before, shown(out.String()))

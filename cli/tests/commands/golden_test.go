@@ -59,9 +59,6 @@ func said(t *testing.T, key, have string) {
 	}
 }
 
-//go:fix inline
-func ptr[T any](v T) *T { return new(v) }
-
 // home gives a fake machine a cluster with four machines and three jobs.
 func home(b *fakeMachine) {
 	at := func(ago time.Duration) time.Time { return b.w.Clock.Wall().Add(-ago).UTC() }

@@ -53,7 +53,8 @@ func across(w *harness.Network, n *harness.Member, bridge, addr string) {
 	w.Must("ip", "-n", w.Space("lan"), "link", "set", "v"+n.Name, "master", bridge)
 	w.Must("ip", "-n", n.Space, "addr", "flush", "dev", "eth0")
 	w.Must("ip", "-n", n.Space, "addr", "add", addr+"/24", "dev", "eth0")
-	route(w, n, addr[:strings.LastIndexByte(addr, '.')]+".254")
+	subnet, _, _ := strings.CutLast(addr, ".")
+	route(w, n, subnet+".254")
 	n.Peer = fmt.Sprintf("%s:%d", addr, w.Lab.Port)
 }
 

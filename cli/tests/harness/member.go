@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -46,7 +47,7 @@ func (n *Member) Spawn(args ...string) {
 	if n.Exe != "" {
 		exe = n.Exe
 	}
-	words := append(append([]string{}, n.Wrap...), exe)
+	words := slices.Concat(n.Wrap, []string{exe})
 	words = append(words, args...)
 	words = append(words, "--data-dir", n.Dir)
 	cmd := exec.Command(words[0], words[1:]...)

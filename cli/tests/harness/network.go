@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -104,7 +105,7 @@ func (w *Network) Filter(n *Member, chains ...string) {
 	var rules strings.Builder
 	rules.WriteString("add table inet cut;")
 	for i, c := range chains {
-		rules.WriteString(fmt.Sprintf("add chain inet cut c%d { %s };", i, c))
+		fmt.Fprintf(&rules, "add chain inet cut c%d { %s };", i, c)
 	}
 	w.Must("ip", "netns", "exec", n.Space, "nft", rules.String())
 }
@@ -141,5 +142,5 @@ func (l *Lab) Whole(limit time.Duration) {
 
 // Inside runs a command of the program in a machine's network, and returns its output.
 func (w *Network) Inside(n *Member, words ...string) (string, int) {
-	return w.Lab.Command(append(append(append([]string{}, n.Wrap...), w.Lab.Exe), append(words, "--data-dir", n.Dir)...)...)
+	return w.Lab.Command(slices.Concat(n.Wrap, []string{w.Lab.Exe}, words, []string{"--data-dir", n.Dir})...)
 }

@@ -33,7 +33,8 @@ type realProgram struct {
 }
 
 var realPrograms = []realProgram{{
-	name: "gromacs", place: place{"checkpoints.md", "gmx mdrun"},
+	name:     "gromacs",
+	place:    place{"checkpoints.md", "gmx mdrun"},
 	edits:    []string{"-cpt 5", "-cpt 0.03 -nt 1 -reprod", "checkpoint_every: 10m", "checkpoint_every: 1s"},
 	prepare:  `echo "nsteps = ${SIZE}000" >> grompp.mdp; gmx grompp -c /usr/share/gromacs/top/spc216.gro`,
 	results:  []string{"confout.gro", "traj_comp.xtc"},

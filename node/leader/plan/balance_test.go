@@ -232,8 +232,7 @@ func TestPlaceRespectsQueueLimit(t *testing.T) {
 	if again := plan.Place(s.view()); len(again) != 0 {
 		t.Fatalf("over the limit: %v", again)
 	}
-	paused := true
-	s.apply(&fsm.SetQueue{Name: "video", Paused: &paused, Max: new(int)})
+	s.apply(&fsm.SetQueue{Name: "video", Paused: new(true), Max: new(int)})
 	if again := plan.Place(s.view()); len(again) != 0 {
 		t.Fatalf("paused: %v", again)
 	}

@@ -82,8 +82,7 @@ func (c *cluster) submit(id task.JobID) {
 
 func (c *cluster) expectAfter(t *testing.T, d time.Duration, want ...task.JobID) {
 	t.Helper()
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 	if !slices.Equal(c.cancelled, want) {
 		t.Errorf("got the cancelled jobs %v, want %v", c.cancelled, want)
 	}

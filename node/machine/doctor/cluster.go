@@ -112,15 +112,14 @@ func ports(f *Facts) apitype.Finding {
 	}
 	var tcp, blocked, udp, late, sought, fixes, fine, tcpOnly []string
 	var stalled, cutOff []string
-	var stallFix strings.Builder
-	stallFix.WriteString(apitype.StallFix)
+	stallFixes := []string{apitype.StallFix}
 	here := firewall.Advice(n.Name, f.OS, n.Port)
 	for _, p := range n.Peers {
 		there := openPort(f, p)
 		if p.isStalled() {
 			stalled = append(stalled, p.Name)
 			if p.OS == "darwin" { // the firewall of macOS accepts connections for the programs that it blocks
-				stallFix.WriteString(" · " + there)
+				stallFixes = append(stallFixes, there)
 			}
 			continue
 		}
@@ -174,7 +173,7 @@ func ports(f *Facts) apitype.Finding {
 	case len(tcp) > 0:
 		return bad(withCalls(firstFew(tcp, "; ")), "If lanjobs runs on both, open the port. "+fix+orMacs)
 	case len(stalled) > 0:
-		return bad(withCalls("connections to "+roster.Names(stalled)+" stall, although the port is open"), stallFix.String())
+		return bad(withCalls("connections to "+roster.Names(stalled)+" stall, although the port is open"), strings.Join(stallFixes, " · "))
 	case len(blocked) > 0:
 		text := "a firewall or NAT blocks incoming connections to " + roster.AndList(distinct(blocked)) + "; such a machine runs jobs, but " + blockedVote(n, blocked)
 		return warn(withCalls(text), fix+sameRouter+orMacs)

@@ -29,7 +29,8 @@ func (b bootRecord) follows(earlier bootRecord) bool {
 func InitStart() string {
 	const startAt = 19 // counted from the field after the program's name
 	stat, _ := os.ReadFile("/proc/1/stat")
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+	_, afterName, _ := strings.CutLast(string(stat), ")")
+	fields := strings.Fields(afterName)
 	if len(fields) <= startAt {
 		return ""
 	}

@@ -140,8 +140,7 @@ func TestRulesSurviveJoiningAnotherCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	anna := "anna"
-	if err := errors.Join(store.SetSettings(Settings{Rules: Rules{RunAs: &anna}}), store.Close()); err != nil {
+	if err := errors.Join(store.SetSettings(Settings{Rules: Rules{RunAs: new("anna")}}), store.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := StoredRules(dir); err != nil || r.User() != "anna" {
@@ -196,8 +195,7 @@ func TestRulesSurviveSetAside(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	anna := "anna"
-	if err := errors.Join(store.SetSettings(Settings{Listen: "x", Worker: true, Rules: Rules{RunAs: &anna}}), store.Close()); err != nil {
+	if err := errors.Join(store.SetSettings(Settings{Listen: "x", Worker: true, Rules: Rules{RunAs: new("anna")}}), store.Close()); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 2 {

@@ -174,8 +174,7 @@ func TestProgramsOfEndedTokensAreReleased(t *testing.T) {
 		defer stop()
 		go m.Run(ctx)
 		for _, want := range []int{1, 0} {
-			time.Sleep(61 * time.Minute)
-			synctest.Wait()
+			synctest.Sleep(61 * time.Minute)
 			m.mu.Lock()
 			if m.pins[uploaded.Sum] != want {
 				t.Errorf("with the tokens %v, the program has %d pins", m.tokens, m.pins[uploaded.Sum])

@@ -74,15 +74,15 @@ func eachLineBackward(f *os.File, w *matcher, use func(line []byte) bool) error 
 			chunk, first = chunk[:len(parts[0])+1+len(parts[1])], false
 		}
 		for {
-			i := bytes.LastIndexByte(chunk, '\n')
-			if i < 0 {
+			earlier, line, found := bytes.CutLast(chunk, []byte{'\n'})
+			if !found {
 				break
 			}
-			if !first && !use(chunk[i+1:]) {
+			if !first && !use(line) {
 				return nil
 			}
 			first = false
-			chunk = chunk[:i]
+			chunk = earlier
 		}
 		rest = append(rest[:0], chunk...)
 	}

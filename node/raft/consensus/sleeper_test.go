@@ -45,8 +45,7 @@ func (g *sleepGate) pass(ctx context.Context, to task.NodeID) error {
 // mustHaveLoops lets the outdated replication loops end, and then counts those that wait for the sleeper.
 func (g *sleepGate) mustHaveLoops(t *testing.T, want int32) {
 	t.Helper()
-	time.Sleep(5 * transport.DialTimeout) // Raft may send again before it sees that it should stop
-	synctest.Wait()
+	synctest.Sleep(5 * transport.DialTimeout) // Raft may send again before it sees that it should stop
 	if got := g.waiting.Load(); got != want {
 		t.Errorf("%d replication loops wait for the sleeper, want %d", got, want)
 	}

@@ -90,8 +90,7 @@ func TestFutureOfAHangingDisk(t *testing.T) {
 		if err := waitFuture(t.Context(), memnet.NewClock(), future, 2*time.Second); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) != 2*time.Second {
 			t.Errorf("%v after %s", err, time.Since(start))
 		}
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		if future.ended.Load() {
 			t.Error("control: the future ended by itself")
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -63,7 +64,7 @@ func (d *disk) List() ([]*raft.SnapshotMeta, error) {
 
 func (d *disk) Close() error           { return nil }
 func (d *disk) Applied() []byte        { return d.applied }
-func (d *disk) SetApplied(data []byte) { d.applied = append([]byte(nil), data...) }
+func (d *disk) SetApplied(data []byte) { d.applied = slices.Clone(data) }
 func (d *disk) Split() ([]byte, error) { return d.split, d.failure(badNotes) }
 
 func (d *disk) SetSplit(data []byte) error {

@@ -102,11 +102,11 @@ func TestEmptyStoreIsNew(t *testing.T) {
 // reasonOf gives the reason of an ErrLost, "" for no error.
 func reasonOf(t *testing.T, err error) Reason {
 	t.Helper()
-	var a *LostError
 	if err == nil {
 		return ""
 	}
-	if !errors.Is(err, ErrLost) || !errors.As(err, &a) {
+	a, ok := errors.AsType[*LostError](err)
+	if !ok || !errors.Is(err, ErrLost) {
 		t.Fatalf("not an amnesia: %v", err)
 	}
 	return a.Reason

@@ -109,8 +109,7 @@ func TestARemovalIsFinishedWithoutItsCaller(t *testing.T) {
 		defer cancel()
 		committed := false
 		_, err := s.Remove(ctx, "b", false, func(context.Context) (fsm.Result, error) { committed = true; return fsm.Result{}, nil })
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		if !errors.Is(err, task.ErrNoLeader) || !committed {
 			t.Errorf("%v, committed: %v", err, committed)
 		}

@@ -38,14 +38,12 @@ func TestOutageListsUnreachableVoters(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- o.Run(ctx) }()
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		if o.Away("c") != 0 || log.Len() > 0 {
 			t.Errorf("with a leader: away for %s, %s", o.Away("c"), log.String())
 		}
 		lost.Store(int64(clock.Awake()))
-		time.Sleep(time.Minute)
-		synctest.Wait()
+		synctest.Sleep(time.Minute)
 		if b, c := o.Away("b"), o.Away("c"); b != 0 || c != time.Minute {
 			t.Errorf("b is away for %s and c for %s", b, c)
 		}

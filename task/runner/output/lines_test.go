@@ -68,14 +68,14 @@ func TestOlderOutput(t *testing.T) {
 			t.Fatal(err)
 		}
 		text := strings.Split(strings.TrimSuffix(string(p.Data), "\n"), "\n")
-		for _, t0 := range slices.Backward(text) {
+		for _, line := range slices.Backward(text) {
 			n := 0
-			if strings.HasPrefix(t0, "[lanjobs: ") {
+			if strings.HasPrefix(line, "[lanjobs: ") {
 				gaps, next = gaps+1, -1
 				continue
 			}
-			if _, err := fmt.Sscanf(t0, "line %d with", &n); err != nil || next >= 0 && n != next-1 {
-				t.Fatalf("%q stands before line %d", t0, next)
+			if _, err := fmt.Sscanf(line, "line %d with", &n); err != nil || next >= 0 && n != next-1 {
+				t.Fatalf("%q stands before line %d", line, next)
 			}
 			next = n
 		}

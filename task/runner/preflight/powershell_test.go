@@ -2,7 +2,9 @@ package preflight
 
 import (
 	"encoding/json"
+	"maps"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -65,10 +67,7 @@ func TestOnlyCodeChecksExitCodes(t *testing.T) {
 func TestPowerShellsParserAgreesWhichScriptsCheckExitCodes(t *testing.T) {
 	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh") // on Windows it would not read its input as UTF-8
-	var scripts []string
-	for script := range checkingScripts {
-		scripts = append(scripts, script)
-	}
+	scripts := slices.Collect(maps.Keys(checkingScripts))
 	input, _ := json.Marshal(scripts) // cannot fail for strings
 	cmd := exec.Command("pwsh", "-NoProfile", "-Command", `foreach ($script in [Console]::In.ReadToEnd() | ConvertFrom-Json) {
 		$tree = [Management.Automation.Language.Parser]::ParseInput($script.TrimStart([char]0xfeff), [ref]$null, [ref]$null)

@@ -77,7 +77,7 @@ func isInBackground(pid int) bool { return ignores(pid, unix.SIGQUIT) }
 func isWorking(pid int) bool {
 	for _, path := range threadStatFiles(pid) {
 		stat, _ := os.ReadFile(path) // empty if the thread has ended
-		state := stat[bytes.LastIndexByte(stat, ')')+1:]
+		_, state, _ := bytes.CutLast(stat, []byte(")"))
 		if bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" D")) {
 			return true
 		}

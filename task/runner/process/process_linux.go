@@ -197,7 +197,7 @@ func IsZombie(pid int) bool {
 // MayRun reports whether a process runs or is in a sleep that a signal ends. It is false once the process has obeyed SIGSTOP.
 func MayRun(pid int) bool {
 	stat, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat") // empty if the process has ended
-	state := stat[bytes.LastIndexByte(stat, ')')+1:]
+	_, state, _ := bytes.CutLast(stat, []byte(")"))
 	return bytes.HasPrefix(state, []byte(" R")) || bytes.HasPrefix(state, []byte(" S"))
 }
 

@@ -14,8 +14,8 @@ func UseOf(pids []int) (u Use) {
 	var private, mapped, most int64
 	for _, pid := range pids {
 		dir := "/proc/" + strconv.Itoa(pid)
-		stat := readText(dir + "/stat")
-		if fields := numbers(stat[strings.LastIndexByte(stat, ')')+1:]); len(fields) > 14 {
+		_, afterName, _ := strings.CutLast(readText(dir+"/stat"), ")")
+		if fields := numbers(afterName); len(fields) > 14 {
 			u.CPU += time.Duration(fields[11]+fields[12]+fields[13]+fields[14]) * tick // utime, stime, cutime, cstime
 			u.Reaped += fields[8] * int64(os.Getpagesize())                            // cminflt
 		}

@@ -97,7 +97,7 @@ func (w *Writing) addMaps(proc string, in folder) {
 func standsStill(pid int, mayAwaitExec bool) bool {
 	for _, path := range threadStatFiles(pid) {
 		stat, _ := os.ReadFile(path) // empty if the thread has ended
-		rest := stat[bytes.LastIndexByte(stat, ')')+1:]
+		_, rest, _ := bytes.CutLast(stat, []byte(")"))
 		isIn := func(state string) bool { return bytes.HasPrefix(rest, []byte(" "+state)) }
 		mayWrite := isIn("D") && !mayAwaitExec
 		if isIn("R") || isIn("S") || mayWrite {

@@ -109,7 +109,6 @@ func readFile(fsys fs.FS, name string, limit int64) ([]byte, error) {
 
 // reason describes a file system error in words that follow a file name, such as "does not exist".
 func reason(err error) string {
-	var p *fs.PathError
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return "does not exist"
@@ -117,7 +116,8 @@ func reason(err error) string {
 		return "cannot be read: permission denied"
 	case errors.Is(err, task.ErrTooLarge):
 		return "is too large"
-	case errors.As(err, &p):
+	}
+	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		return "cannot be read: " + p.Path + ": " + p.Err.Error()
 	}
 	return err.Error()

@@ -144,10 +144,16 @@ func (r paramReader) declaration(e entry) param {
 		r.diags.addAt(e.value, field, field+" takes a map of keys", fmt.Sprintf("write %s: {default: %s}", e.name, cmp.Or(e.value.Value, "VALUE")))
 	}
 	text := func(key, def string) string { return get(s, field+"."+key, def) }
-	p := param{written: text("default", ""),
-		Name: e.name, Type: task.ParamType(text("type", string(task.ParamText))), Help: text("help", ""),
-		Choices: some(get(s, field+".choices", []string(nil))), Min: text("min", ""), Max: text("max", ""),
-		Required: r.places[field+".default"] == nil}
+	p := param{
+		Name:     e.name,
+		Type:     task.ParamType(text("type", string(task.ParamText))),
+		Help:     text("help", ""),
+		Choices:  some(get(s, field+".choices", []string(nil))),
+		Min:      text("min", ""),
+		Max:      text("max", ""),
+		Required: r.places[field+".default"] == nil,
+		written:  text("default", ""),
+	}
 	p.Default = replaceParams(p.written, func(variable string) string {
 		p.Follows = true
 		return "<" + strings.ToLower(strings.Replace(strings.TrimPrefix(variable, task.ParamPrefix), "__", " ", 1)) + ">"

@@ -147,8 +147,8 @@ func escape(b []byte) rune {
 
 // syntax reports an error of the YAML library. It replaces the most common messages, which describe the state of the parser, by plain ones.
 func (p parser) syntax(err error) {
-	var e *yaml.LoadError
-	if !errors.As(err, &e) || e.Mark.Line == 0 {
+	e, ok := errors.AsType[*yaml.LoadError](err)
+	if !ok || e.Mark.Line == 0 {
 		if strings.Contains(err.Error(), "no documents") || errors.Is(err, io.EOF) {
 			p.diags.whole("", "the file is empty", emptyHint)
 			return

@@ -59,8 +59,7 @@ func TestAwakeWhileSomethingRuns(t *testing.T) {
 				t.Errorf("%+v: held %d, taken %d times", c, held, takes)
 			}
 			a.Want(false, false)
-			time.Sleep(inhibitLinger + time.Millisecond)
-			synctest.Wait()
+			synctest.Sleep(inhibitLinger + time.Millisecond)
 			if held, _ := f.see(); held != 0 || a.State() != idle {
 				t.Errorf("%+v: held %d after the end, %q", c, held, a.State())
 			}
@@ -99,8 +98,7 @@ func TestAwakeFollowsTheSystem(t *testing.T) {
 		f.mu.Unlock()
 		expect := func(after time.Duration, held, takes int) {
 			t.Helper()
-			time.Sleep(after)
-			synctest.Wait()
+			synctest.Sleep(after)
 			if h, n := f.see(); h != held || n != takes {
 				t.Errorf("held %d, taken %d times, want %d and %d", h, n, held, takes)
 			}
