@@ -62,7 +62,7 @@ func TestRefusedTimeSpeaksOfTheForm(t *testing.T) {
 		t.Fatalf("a Quartz expression gives %v", err)
 	}
 	text := problem.Detail + problem.Hint
-	if !strings.Contains(text, "0 3 * * *") || strings.Contains(text, "job file") || strings.Contains(text, "--set") {
+	if !strings.Contains(text, "leave out the seconds") || strings.Contains(text, "job file") || strings.Contains(text, "--set") {
 		t.Errorf("the form says: %s", text)
 	}
 	edited, err := revise.Times(stored, `"0 3 * * *"`, "")

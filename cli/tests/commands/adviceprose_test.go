@@ -142,8 +142,8 @@ func TestWhatAnEditRefusesCanBeDoneAsItSays(t *testing.T) {
 	})
 	t.Run("a Quartz expression", func(t *testing.T) {
 		b := newEditMachine(t, "", `-- wc`)
-		b.isRefused(edit+`--schedule '0 0 3 * * ?'`, "--set schedule.timezone=Asia/Shanghai")
-		b.reaches(edit+`--schedule '0 3 * * *' --set schedule.timezone=Asia/Shanghai`, `"timezone":"Asia/Shanghai"`)
+		b.isRefused(edit+`--schedule '0 0 3 * * ?'`, "leave out the seconds")
+		b.reaches(edit+`--schedule '0 3 * * *'`, `"cron":"0 3 \* \* \*"`)
 	})
 	t.Run("a list for a single command", func(t *testing.T) {
 		const changed = `--schedule 1h --each '*.mov' -- wc`

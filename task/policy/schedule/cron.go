@@ -3,6 +3,7 @@ package schedule
 import (
 	"cmp"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,7 +55,7 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 		return cron{}
 	}
 	text, ok := expandMacro(strings.TrimSpace(text), say)
-	if !ok || explainQuartz(text, say) {
+	if !ok {
 		return cron{}
 	}
 	parts := strings.Fields(text)
@@ -62,8 +63,17 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 		say(countFields(parts))
 		return cron{}
 	}
+	if strings.Contains(text, "?") {
+		say("the character ? is not supported", fiveFieldsAdvice)
+		return cron{}
+	}
 	return parseFields(parts, say)
 }
+
+// fiveFieldsAdvice is for an expression of Quartz or Spring. Whoever cuts off its end instead of its seconds gets a valid expression with
+// other times, and so does whoever keeps its numbers of weekdays.
+const fiveFieldsAdvice = "write the five fields from the minute to the weekday: leave out the seconds, which other tools put first, " +
+	`write * for ?, and write weekdays as names, as in "30 9 * * mon-fri"`
 
 // ignoreError stands in for say where another caller reports the errors.
 func ignoreError(message, suggestion string) {}
@@ -139,7 +149,7 @@ func countFields(parts []string) (message, suggestion string) {
 	case n < 5:
 		return fmt.Sprintf("the cron expression has %d of 5 fields (%s)", n, five), suggestCompleted(parts)
 	default:
-		return fmt.Sprintf("the cron expression has %d fields, not 5 (%s)", n, five), ""
+		return fmt.Sprintf("the cron expression has %d fields, not 5 (%s)", n, five), fiveFieldsAdvice
 	}
 }
 
@@ -193,6 +203,14 @@ func span(low, high, step int) uint64 {
 		set |= 1 << v
 	}
 	return set
+}
+
+// members returns the values of a bit set in ascending order.
+func members(set uint64) (values []int) {
+	for ; set != 0; set &= set - 1 {
+		values = append(values, bits.TrailingZeros64(set))
+	}
+	return values
 }
 
 // parse returns the values of a cron field as a bit set. rhythm is true if the field is written as * or */n, or has all values.

@@ -19,7 +19,8 @@
 // work too. If day of month and weekday are both restricted, a day that matches either counts. The parser is our own, because common ones
 // report only the first error, accept nonsense like */100, and lack the rule for clock changes.
 //
-// An expression of Quartz, PowerJob, Spring or systemd is refused, and the error proposes ours for the same times.
+// An expression with seconds, a year or a ? is refused: Quartz and Spring, which have them, read the same numbers as different weekdays.
+// A time of systemd is refused too, and the error proposes our expression for it.
 //
 // # Clock changes
 //

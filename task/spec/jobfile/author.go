@@ -34,17 +34,6 @@ func (t TimesFrom) show(flag typedFlag) string {
 	return flag.String()
 }
 
-// zoneAdvice follows the translation of another scheduler's expression, whose author may expect local time.
-func (t TimesFrom) zoneAdvice() string {
-	switch t {
-	case FromScheduleFlag:
-		return "The times are in the schedule's time zone; to choose it, add a flag such as --set schedule.timezone=Asia/Shanghai"
-	case FromForm:
-		return "The times are in the time zone of this form"
-	}
-	return "The times are UTC in a job file, unless its schedule has a line such as  timezone: Asia/Shanghai"
-}
-
 // flagOfList names the flags whose patterns a job file that is made from flags has as they were typed.
 var flagOfList = map[string]string{"shards.files": "--each", "files": "--files", "setup_files": "--setup-files"}
 

@@ -10,21 +10,20 @@ import (
 func TestErrorAboutTimesNamesWhatWasEntered(t *testing.T) {
 	const quartz = "0 0 2 * * ?"
 	for _, c := range []struct {
-		from                           TimesFrom
-		key, value, begins, adviceEnds string
+		from               TimesFrom
+		key, value, begins string
 	}{
-		{FromKeys, "schedule.cron", quartz, `--set schedule.cron="0 0 2`, "UTC in a job file, unless its schedule has a line such as  timezone: Asia/Shanghai"},
-		{FromScheduleFlag, "schedule.cron", quartz, `--schedule "0 0 2`, "--set schedule.timezone=Asia/Shanghai"},
-		{FromForm, "schedule.cron", quartz, `"0 0 2`, "the time zone of this form"},
-		{FromScheduleFlag, "schedule.cron", "0/30 * * * * ?", `--schedule "0/30`, "every: 30s"},
-		{FromScheduleFlag, "schedule.at", "2030-01-01T99", "--schedule 2030", ""},
-		{FromScheduleFlag, "schedule.timezone", "Mars", "--set schedule.timezone=Mars: ", ""},
-		{FromForm, "schedule.timezone", "Mars", "Mars: ", ""},
-		{FromForm, "schedule.cron", "--set schedule.cron=x", `"--set schedule.cron=x": `, ""},
+		{FromKeys, "schedule.cron", quartz, `--set schedule.cron="0 0 2`},
+		{FromScheduleFlag, "schedule.cron", quartz, `--schedule "0 0 2`},
+		{FromForm, "schedule.cron", quartz, `"0 0 2`},
+		{FromScheduleFlag, "schedule.at", "2030-01-01T99", "--schedule 2030"},
+		{FromScheduleFlag, "schedule.timezone", "Mars", "--set schedule.timezone=Mars: "},
+		{FromForm, "schedule.timezone", "Mars", "Mars: "},
+		{FromForm, "schedule.cron", "--set schedule.cron=x", `"--set schedule.cron=x": `},
 	} {
 		o := Options{TimesFrom: c.from, Set: map[string]string{c.key: c.value}}
 		_, diags := Load("job.yaml", []byte("name: a\nrun: x\nschedule: {cron: '@daily'}"), o)
-		if len(diags) != 1 || !strings.HasPrefix(diags[0].Message, c.begins) || !strings.HasSuffix(diags[0].Suggestion, c.adviceEnds) {
+		if len(diags) != 1 || !strings.HasPrefix(diags[0].Message, c.begins) {
 			t.Errorf("%+v: %+v", c, diags)
 		}
 	}

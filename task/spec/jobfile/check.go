@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/policy/schedule"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/spec/validate"
 	"lanjobs/task/text/names"
@@ -40,9 +39,6 @@ func (c checker) rules(spec *task.Spec, f *file) {
 		scope := f.top
 		if v.Stage >= 0 {
 			scope = stages[v.Stage]
-		}
-		if v.Fields[0] == "schedule.cron" && schedule.HasEqualTranslation(spec.Schedule.Cron) {
-			v.Suggestion += ". " + c.diags.timesFrom.zoneAdvice()
 		}
 		paths := task.Map(v.Fields, func(field string) string { return c.places.owner(scope, field) })
 		// An error that follows from an earlier one would mislead, as "parallelism is more than shards" does if shards is misspelled.
