@@ -158,11 +158,9 @@ func TestFollowingANoteEndsIt(t *testing.T) {
 func TestNotesNameWhatToWriteInstead(t *testing.T) {
 	dir := newProject(t)
 	for job, want := range map[string]string{
-		"run: echo ${{ matrix.n }}":                                                   "shards: {items",
-		"command: [echo, '${{ matrix.n }}']":                                          "shards: {items",
-		"run: a\nenv: {KEY: '${{ secrets.KEY }}'}":                                    "env_files",
-		"run: echo ${{ matrix.n }} ${{ format('{0}', 1) }}":                           "shards: {items",
-		"run: echo n=1 >> $GITHUB_OUTPUT":                                             "$LANJOBS_OUTPUT",
+		"run: echo '${{ matrix.n }}'":                                                 "does not fill in ${{ matrix.n }}",
+		"command: [echo, '${{ matrix.n }}']":                                          "does not fill in ${{ matrix.n }}",
+		"run: a\nenv: {KEY: '${{ secrets.KEY }}'}":                                    "does not fill in ${{ secrets.KEY }}",
 		videos + "run: ffmpeg -i $LANJOBS_ITEM out/$LANJOBS_ITEM\nresults: ['out/*']": "mkdir -p out",
 		"run: . venv/bin/activate; black":                                             "setup: python3 -m venv",
 		"run: ./absent.sh 1":                                                          "files: [absent.sh]",
@@ -202,7 +200,7 @@ func TestJobsThatWorkGetNoNote(t *testing.T) {
 		"shell: pwsh\nrun: Get-Content in.txt",
 		"shell: python3\nrun: print(f\"${{x}}\", 'in.txt')",
 		"run: if then ( python3 prepare.py",
-		"run: echo '${{ matrix.n }}' $HOME $CI $MEDIA ${N:-1} '$N'",
+		"run: echo $HOME $CI $MEDIA ${N:-1} '$N'",
 		"run: python3 -m venv v; . v/bin/activate; pip install a; a",
 		"run: pip install a; a\nimage: python",
 		videos + "run: whisper $LANJOBS_ITEM ${LANJOBS_ITEM_ROOT}.srt\nresults: ['*.srt']",

@@ -46,7 +46,7 @@ type Pipe struct {
 
 // OutlineOf parses a script. The outline is empty if the script is not one of sh.
 func OutlineOf(script string) (o Outline) {
-	script = expression().ReplaceAllLiteralString(strings.ToValidUTF8(script, "?"), Unknown)
+	script = strings.ToValidUTF8(script, "?")
 	file, err := parse(script)
 	if err != nil {
 		return o

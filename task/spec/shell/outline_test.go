@@ -9,12 +9,12 @@ import (
 
 func TestOutlineHasTheCallsOfAScript(t *testing.T) {
 	for script, want := range map[string]string{
-		`echo "suffix=$suffix" "file #1" # more`:  `[echo|suffix=${suffix}|file #1]`,
-		`a=1 sort < in\ put 2>&1 >> "${o%.x}"`:    `[sort] set[{a 1}] <[in put] >[${o%.x}]`,
-		`x=$(cat f); export y="$x" z`:             `[] set[{x ${?}}]; [cat|f]; [] set[{y ${x}}]`,
-		`for f in a/*; do [[ -e b ]]; done < c`:   `[for|a/*] set[{f ${?}}] <[c]; [test|b]`,
-		`python3 a.py ${{ matrix.n }} ${n:-1} $1`: `[python3|a.py|${?}|${?}|${1}]`,
-		`if then (`: ``,
+		`echo "suffix=$suffix" "file #1" # more`: `[echo|suffix=${suffix}|file #1]`,
+		`a=1 sort < in\ put 2>&1 >> "${o%.x}"`:   `[sort] set[{a 1}] <[in put] >[${o%.x}]`,
+		`x=$(cat f); export y="$x" z`:            `[] set[{x ${?}}]; [cat|f]; [] set[{y ${x}}]`,
+		`for f in a/*; do [[ -e b ]]; done < c`:  `[for|a/*] set[{f ${?}}] <[c]; [test|b]`,
+		`python3 a.py ${n:-1} $1`:                `[python3|a.py|${?}|${1}]`,
+		`if then (`:                              ``,
 	} {
 		var calls []string
 		for _, c := range OutlineOf(script).Calls {

@@ -1,12 +1,9 @@
 package shell
 
 import (
-	"slices"
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
-
-	"lanjobs/task/text/lazy"
 )
 
 // parse reads a script of sh. Which shell sh is depends on the machine, so the first grammar that fits counts.
@@ -18,31 +15,6 @@ func parse(text string) (file *syntax.File, err error) {
 		}
 	}
 	return file, err
-}
-
-// expression matches ${{ … }} of GitHub Actions, at which every grammar fails.
-var expression = lazy.Regexp(`\$\{\{[^\n]*?\}\}`)
-
-// Expressions returns each ${{ … }} in a text.
-func Expressions(text string) []string { return expression().FindAllString(text, -1) }
-
-// ExpandedExpressions returns each ${{ … }} that a script of sh tries to expand, which fails. Between single quotes it is plain text.
-func ExpandedExpressions(script string) (expanded []string) {
-	var all []string
-	marked := expression().ReplaceAllStringFunc(script, func(text string) string {
-		all = append(all, text)
-		return markOf(len(all) - 1)
-	})
-	if len(all) == 0 {
-		return nil
-	}
-	spots := scan(marked).spots
-	for n, text := range all {
-		if slices.Contains([]quoting{bare, double, document, arithmetic}, spots[n].quoting) {
-			expanded = append(expanded, text)
-		}
-	}
-	return expanded
 }
 
 // OnlyCall returns the words of a script that is one simple command, without a redirection or an assignment. For any other it returns nil.
