@@ -34,6 +34,7 @@ func noteFilledInDate(c *command.Call, r, earlier *request.Request) {
 }
 
 // noteRivals names the schedules that make the results of a new or edited one in another way, and reports whether there are any.
+// A paused one counts, because nothing warns when it is resumed.
 func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bool) {
 	if !spec.IsLauncher() {
 		return false
@@ -45,7 +46,7 @@ func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bo
 	line := rival.LineOf(spec)
 	dir, _ := task.Literal(spec.Stages[0].Workdir)
 	for _, other := range all.Items {
-		mayBeRival := other.Name != spec.Name && other.Folder == dir && !other.Schedule.Paused
+		mayBeRival := other.Name != spec.Name && other.Folder == dir
 		if !mayBeRival {
 			continue
 		}

@@ -117,8 +117,8 @@ func TestLineThatIsTypedAgainWithAnotherOptionNamesItsRival(t *testing.T) {
 		t.Errorf("only other work is a rival: %s", b.err.String())
 	}
 	b.api.change(func() { b.api.schedules[0].Schedule.Paused = true })
-	if namesOld("newer", "3") {
-		t.Error("a paused schedule is named")
+	if !namesOld("newer", "3") {
+		t.Errorf("the paused schedule is not named: %s", b.err.String())
 	}
 }
 

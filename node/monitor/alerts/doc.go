@@ -2,7 +2,7 @@
 // the cluster and returns commands for the ledger. The leader sends a message only after committing its command.
 //
 //   - rules.go lists the rules. machines.go, classroom.go, rejoin.go, jobs.go, failures.go, cleanup.go, files.go, waitingfiles.go,
-//     rivals.go, repairs.go and notes.go implement them.
+//     repairs.go and notes.go implement them.
 //   - schedulehealth.go judges each schedule by its outcome, and overdue.go, stillruns.go and missed.go report the result. stalls.go
 //     keeps that to one alert for each schedule. stillness.go measures for how long a run has stood still, progress.go says what ends
 //     that time, and excuses.go which time does not count.

@@ -57,7 +57,6 @@ var rules = []rule{
 	{task.RuleFilesInDoubt, "results of a watched folder may not be whole; there are no reminders", task.SeverityLow, 0, 0, filesInDoubt, false},
 	{task.RuleFilesWaiting, "a file of a watched folder stays open without a change, or keeps changing for a day; there are no reminders", task.SeverityLow, task.Hour, 0, filesWaiting, false},
 	{task.RuleFilesReplaced, "the replaced files of a schedule take more than a tenth of the free space; there are no reminders", task.SeverityLow, 0, 0, filesReplaced, false},
-	{"files_contested", "two schedules make the same results in different ways, so each replaces those of the other", task.SeverityLow, 0, 0, filesContested, false},
 	{slowRule, "a job takes 3 times as long as its slowest recent run, and at least 10 minutes longer; or a scheduled run makes no progress for that time plus a day", task.SeverityLow, 0, 0, jobSlow, false},
 	{"work_lost", "a task has lost its work 3 times because its machine was drained, yielded or slept", task.SeverityLow, 0, 0, workLost, false},
 	{waitingRule, "a job is ready to run, but no machine starts it; a scheduled run may wait for its turn", task.SeverityLow, task.Hour, 0, jobWaiting, false},
@@ -133,7 +132,6 @@ type scan struct {
 	finished  []*fsm.Job  // the finished jobs among the newest maxJobs, newest first
 	oldestSeq int         // of the jobs that were looked at
 	works     *works
-	lines     *knownLines
 	leases    map[int][]*fsm.Lease       // by the sequence number of their job
 	children  map[task.JobID][]*fsm.Job  // the unfinished jobs of each launcher
 	health    map[string]*scheduleHealth // by the name of the schedule

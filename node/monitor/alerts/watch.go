@@ -18,7 +18,6 @@ import (
 // Watch, so an alert may open or close a little later.
 type Watch struct {
 	works      works
-	lines      knownLines
 	health     map[string]*scheduleHealth // of the last evaluation, by the name of the schedule
 	seen, over map[key]task.Millis        // when each problem began and ended, as values of State.Uptime
 }
@@ -96,7 +95,6 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 	l := newScan(v, wall, facts)
 	l.works = &w.works
 	l.works.next()
-	l.lines = &w.lines
 	l.judgeSchedules(w.health)
 	w.health = l.health
 	a := &v.State.Alerts

@@ -245,6 +245,22 @@ func TestSilencesRulesAndChannelsFilterMessages(t *testing.T) {
 }
 
 // A missed run is a problem until a later run, or one for the missed time, has succeeded.
+// A ledger of 0.13.0 may have an open alert of the rule files_contested, and a setting for it.
+func TestAlertOfARuleThatIsGoneClosesWithoutAMessage(t *testing.T) {
+	const gone = "files_contested"
+	o := newOffice(t, "nas")
+	o.do(&fsm.SetAlertRule{Rule: gone, Severity: new(task.SeverityHigh)})
+	o.do(&fsm.SetAlert{Alert: task.Alert{Rule: gone, Subject: "job=old", Severity: task.SeverityHigh, Text: "old and new"}, Action: fsm.AlertOpen})
+	o.expect(gone+" job=old", "")
+	o.evaluate()
+	o.expect("", "")
+	for _, r := range Rules(o.s) {
+		if r.Name == gone || r.Changed {
+			t.Errorf("the rules have %+v, want only unchanged ones that exist", r)
+		}
+	}
+}
+
 func TestLaterSuccessClosesMissedRunAlert(t *testing.T) {
 	o := newOffice(t, "nas")
 	data, _ := json.Marshal(task.Spec{Name: "backup", Queue: "default", Retain: task.Day, Schedule: &task.Schedule{Cron: "@daily", Timezone: "UTC", Overlap: task.OverlapAllow, Missed: task.MissedSkip},
