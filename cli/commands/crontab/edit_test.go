@@ -39,14 +39,21 @@ func (h *house) pasteEdits(t *testing.T, p plan) (count int) {
 			}
 			values = append(values, flag[1])
 		}
-		set, _ := jobfile.ParseSet(values, jobfile.Environment{})
-		h.specs[name], err = revise.Apply(h.specs[name], revise.Change{Set: set})
-		if err != nil {
-			t.Fatalf("%s: %v", piece.Text, err)
-		}
+		h.edit(t, name, values...)
 		count++
 	}
 	return count
+}
+
+// edit changes a schedule by values of --set.
+func (h *house) edit(t *testing.T, name string, values ...string) {
+	t.Helper()
+	set, _ := jobfile.ParseSet(values, jobfile.Environment{})
+	edited, err := revise.Apply(h.specs[name], revise.Change{Set: set})
+	if err != nil {
+		t.Fatalf("editing %s with %q: %v", name, values, err)
+	}
+	h.specs[name] = edited
 }
 
 func (h *house) script(name string) string {
@@ -55,22 +62,12 @@ func (h *house) script(name string) string {
 	return script
 }
 
-func TestEditOfAGuardLineIsProposedUntilItIsMade(t *testing.T) {
-	const crontab = "TO=~/x\n@daily [ -d \"${TO}\" ] && backup 'it''s' \\n\tBüro%input"
+func TestLineWhoseExitCodeMisleadsIsImportedAsItIs(t *testing.T) {
+	const line = "[ -d /mnt ] && backup"
 	h := newHouse()
-	h.add(crontab)
-	atOtherTime := strings.Replace(crontab, "@daily", "@weekly", 1)
-	if notes := h.expect(t, atOtherTime, "differs backup-its-nas").notes(); !strings.Contains(notes, "exit 0") {
-		t.Errorf("notes: %s", notes)
-	}
-	if edits := h.pasteEdits(t, h.expect(t, crontab, "exists backup-its-nas")); edits != 1 {
-		t.Fatalf("%d edits", edits)
-	}
-	if got, want := h.script("backup-its-nas"), "{ [ -d \"${TO}\" ] || exit 0; } && backup 'it''s' \\n\tBüro"; got != want {
-		t.Errorf("the script is %s", got)
-	}
-	if notes := h.expect(t, crontab, "exists backup-its-nas").notes(); notes != "" {
-		t.Errorf("notes: %s", notes)
+	p := h.add("@daily " + line)
+	if got := h.script(p.items[0].Schedule); got != line {
+		t.Errorf("the script is %s, want %s", got, line)
 	}
 }
 
@@ -79,10 +76,8 @@ func TestDaemonOutlivesItsRun(t *testing.T) {
 	const crontab = "@daily " + keepAlive + "\n@daily rsync"
 	h := newHouse()
 	h.add(crontab)
-	for _, spec := range h.specs { // as 0.7.0 has imported them
-		spec.Stages[0].LeaveRunning = false
-	}
-	h.specs["backup-nas"].Stages[0].Command[2] = "trap wait EXIT; " + keepAlive
+	h.edit(t, "backup-nas", "leave_running=false", setCommand([]string{"/bin/sh", "-c", origin.WaitAlways + keepAlive})[1]) // as 0.7.0 has imported them
+	h.edit(t, "rsync-nas", "leave_running=false")
 
 	p := h.expect(t, crontab, "exists backup-nas, exists rsync-nas")
 	if edits := h.pasteEdits(t, p); edits != 1 || !p.items[1].lacksLeave {
@@ -137,6 +132,7 @@ func TestLineThatWasTakenForCronieKeepsItsSchedule(t *testing.T) {
 	h := newHouse()
 	h.dialect = cronie
 	h.expect(t, crontab, "new backup-nas, new rsync-a-nas, refused")
+	h.edit(t, "backup-nas", "leave_running=false") // as 0.7.0 has imported it
 	h.dialect = busyBox
 	h.pasteEdits(t, h.expect(t, crontab, "exists backup-nas, exists rsync-a-nas"))
 	s := h.specs["backup-nas"].Schedule

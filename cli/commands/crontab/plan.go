@@ -67,9 +67,6 @@ func (t *target) plan(lines []*line, schedules []apitype.ScheduleView, specs map
 		if it.Result == created {
 			taken[it.Schedule] = true
 			it.Notes = k.doubts(t, l)
-			if note := t.exitCodeNote(l, it.Schedule); note != "" {
-				it.Notes = append(it.Notes, note)
-			}
 		}
 		if stored := specs[it.Schedule]; stored != nil && !it.needsImport {
 			it.Notes = append(it.Notes, t.review(l, stored)...)

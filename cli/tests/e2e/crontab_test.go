@@ -187,7 +187,7 @@ func TestSwitchFromCron(t *testing.T) {
 		t.Fatalf("a dry run has made %s", names)
 	}
 	_, diag := l.importCrontab(exit.Bad, crontab)
-	wanted := regexp.MustCompile(`(?s)line 2: .*@reboot.*MAILTO.*to=anna@example.org.*line 3 of.*crontab -e.*lanjobs schedule resume echo-leap-nas\b`)
+	wanted := regexp.MustCompile(`(?s)line 2: .*@reboot.*ignores exit codes.*MAILTO.*to=anna@example.org.*line 3 of.*crontab -e.*lanjobs schedule resume echo-leap-nas\b`)
 	if s := l.view("echo-leap-nas"); !wanted.MatchString(diag) || s.State != "paused" {
 		t.Fatalf("the schedule is %s:\n%s", s.State, diag)
 	}
