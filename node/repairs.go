@@ -34,7 +34,7 @@ func (inst *instance) reportRepairs(ctx context.Context) error {
 }
 
 // ReportRepair tells the leader that this node has repaired its log. It tries until the alert is committed, and returns false if ctx ends
-// first. A leader before level 13 does not know the call.
+// first.
 func (c *Core) ReportRepair(ctx context.Context) bool {
 	for wait := repairRetry; async.Sleep(ctx, c.parts.Clock, wait); wait = min(2*wait, repairRetryMax) {
 		asking, cancel := transport.WithTimeout(ctx, c.parts.Clock, repairTimeout)

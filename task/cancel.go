@@ -5,12 +5,6 @@ import (
 	"strings"
 )
 
-// CancellingTasks is the feature of cancelling some tasks of a job while the others go on.
-var CancellingTasks = Feature{Key: "cancelling single tasks", Level: 13}
-
-// CancelledFiles is the feature that a cancelled task keeps its files, and of Report.FilesFollow.
-var CancelledFiles = Feature{Key: "keeping the files of cancelled tasks", Level: 13}
-
 // NoGrace is the grace period of a cancel that kills at once. A grace period of 0 stands for the stop_grace of the job.
 const NoGrace Millis = 1
 

@@ -34,13 +34,6 @@ type CheckpointFiles struct {
 	Revived []RevivedFile `codec:",omitempty" wire:"later"`
 }
 
-// WholeCheckpoints is the feature of CheckpointFiles.Links and UnsavedJournal. Below its level, the leader does without them.
-var WholeCheckpoints = Feature{Level: 12}
-
-// AbsoluteLinks is the feature of CheckpointLink.Base. Below its level, such a link makes the save fail: as a relative link it could mislead
-// a script that reads it.
-var AbsoluteLinks = Feature{Key: "an absolute link in a checkpoint", Level: 13}
-
 // HasAbsoluteLinks reports whether the files need AbsoluteLinks. The set may be nil.
 func (set *CheckpointFiles) HasAbsoluteLinks() bool {
 	return set != nil && slices.ContainsFunc(set.Links, CheckpointLink.IsAbsolute)
@@ -105,10 +98,6 @@ type CheckpointSave struct {
 	// AfterStop is true if the stage has checkpoint_every, and the task was told to stop before the save.
 	AfterStop bool
 }
-
-// EarlierCheckpoints is the feature of CheckpointSave.AfterStop, for which the ledger keeps the checkpoint before. Below its level, the leader
-// does without it.
-var EarlierCheckpoints = Feature{Level: 13}
 
 // WentBack is the ledger's warning that a shard has got one more attempt, from that earlier checkpoint. Its name is the shard's number.
 const WentBack WarningKind = "went-back"

@@ -8,9 +8,6 @@ import "strings"
 // ExecName is the name of every exec.
 const ExecName = "exec"
 
-// Execs is the feature of Spec.Target.
-var Execs = Feature{Key: "lanjobs exec", Level: 13, Used: (*Spec).IsExec}
-
 const (
 	execStartWithin = 10 * Second // ends an exec that nobody has cancelled, because its caller was killed
 	execStopGrace   = 5 * Second

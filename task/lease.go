@@ -1,8 +1,6 @@
 package task
 
-import (
-	"time"
-)
+import "time"
 
 // LeaseTerms are the durations that govern a lease. The zero value is not valid: see DefaultLease.
 type LeaseTerms struct {
@@ -152,7 +150,7 @@ type Assignment struct {
 	Tolerance Tolerance `json:"Leeway,omitzero" codec:"Leeway"`
 	// NoSlot repeats Resources.NoSlot, because a worker assigns slots before it has the spec.
 	NoSlot bool `json:",omitempty"`
-	// Round names the job between two retries by a user, who may have pushed a new image. It is set if the stage has an image. Level 12.
+	// Round names the job between two retries by a user, who may have pushed a new image. It is set if the stage has an image.
 	Round string `json:",omitempty"`
 }
 
@@ -186,19 +184,19 @@ type Report struct {
 	Fence   Fence `json:"Token"`
 	Outcome Outcome
 	Outputs []KV     // values for later stages; on success, added to those that the task stored while running
-	Usage   Usage    `json:",omitzero"`  // level 7
-	Printed *Printed `json:",omitempty"` // of a failed batch with output in order; nil if it is unknown. Level 7
-	Killed  string   `json:",omitempty"` // the programs that a successful task has left and lanjobs has killed, with commas between them. Level 9
-	Changed []int64  `json:",omitempty"` // the positions of the item files that a failed batch has changed. Level 11
-	Dropped Dropped  `json:",omitzero"`  // of a successful task. Level 11
+	Usage   Usage    `json:",omitzero"`
+	Printed *Printed `json:",omitempty"` // of a failed batch with output in order; nil if it is unknown
+	Killed  string   `json:",omitempty"` // the programs that a successful task has left and lanjobs has killed, with commas between them
+	Changed []int64  `json:",omitempty"` // the positions of the item files that a failed batch has changed
+	Dropped Dropped  `json:",omitzero"`  // of a successful task
 
-	Warnings []Warning `json:",omitempty"` // level 13
+	Warnings []Warning `json:",omitempty"`
 
-	Deleted []DeletedFile `json:",omitempty"` // of a stopped task with checkpoint_every. Level 13
+	Deleted []DeletedFile `json:",omitempty"` // of a stopped task with checkpoint_every
 
-	// NotBegun means that the worker knows that the task's command was never started. Without it, the command may have run. Level 13.
+	// NotBegun means that the worker knows that the task's command was never started. Without it, the command may have run.
 	NotBegun bool `json:",omitempty"`
 
-	// FilesFollow means that the task was cancelled, and that its machine can store its files after this report. Level 13.
+	// FilesFollow means that the task was cancelled, and that its machine can store its files after this report.
 	FilesFollow bool `json:",omitempty"`
 }

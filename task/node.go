@@ -34,7 +34,7 @@ type NodeInfo struct {
 	// empty means DefaultInhibit. The cluster only displays both settings, and the node enforces them.
 	RunAs   string `json:"run_as,omitempty"`
 	Inhibit string `json:"inhibit,omitempty"`
-	// GPUs are the GPUs that the node has found and offers. GPUsOff means that it offers none, whatever its labels say. Level 5.
+	// GPUs are the GPUs that the node has found and offers. GPUsOff means that it offers none, whatever its labels say.
 	GPUs    []GPU `json:"gpus,omitempty" codec:",omitempty" wire:"later"`
 	GPUsOff bool  `json:"gpus_off,omitempty" codec:",omitempty" wire:"later"`
 }
@@ -304,7 +304,7 @@ func (l Limits) LacksMemory() bool {
 	return l.Kind == LimitsEnforced && strings.HasSuffix(l.Detail, " only") && !strings.Contains(l.Detail, "memory")
 }
 
-// ParseLimits decodes NodeInfo.Limits. The ledger and older nodes have only that text.
+// ParseLimits decodes NodeInfo.Limits. The ledger has only that text.
 func ParseLimits(text string) Limits {
 	if text == "" {
 		return Limits{}

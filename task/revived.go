@@ -3,9 +3,6 @@ package task
 // A program such as make deletes its unfinished file when it is told to stop. The checkpoint still restores that file, because other programs
 // delete good state then. These types carry what is known about it, so that a job can warn if it is taken for finished.
 
-// RevivedFiles is the feature of Report.Deleted, and of CheckpointFiles.Open and Revived. Below its level, the leader does without them.
-var RevivedFiles = Feature{Level: 13}
-
 // MaxRevived bounds Report.Deleted and CheckpointFiles.Revived. Further files are restored without a word.
 const MaxRevived = 100
 

@@ -1,8 +1,5 @@
 package task
 
-// LongerLimits is the feature that an update gives running attempts a longer timeout or stall_timeout.
-var LongerLimits = Feature{Key: "a longer limit for a running task", Level: 13}
-
 // TimeLimits are the timeout and the stall_timeout of an attempt. 0 means no limit.
 type TimeLimits struct {
 	Timeout      Millis `json:"timeout,omitempty"`

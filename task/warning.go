@@ -10,15 +10,9 @@ type Warning struct {
 // WarningKind says what a Warning is about. It is stored, so a released kind keeps its spelling and its meaning.
 type WarningKind string
 
-// ReportedWarnings is the feature of Report.Warnings.
-var ReportedWarnings = Feature{Level: 13}
-
 // Survivors is the kind of warning that names the programs of a job's stopped tasks which one machine may not kill. Unlike other kinds, it
 // describes the present: the ledger keeps the latest one of each machine, and an empty name takes it back.
 const Survivors WarningKind = "survivors"
-
-// NamedSurvivors is the feature of Survivors.
-var NamedSurvivors = Feature{Level: 14}
 
 // WaitingForSurvivors begins the progress text of an attempt that waits for the survivors of an earlier attempt.
 const WaitingForSurvivors = "waiting for programs of its stopped attempt on "

@@ -6,13 +6,13 @@ import "lanjobs/task"
 const (
 	MethodFileInputs Method = "files.inputs"    // asks the leader for an attempt's input files
 	MethodResults    Method = "files.results"   // asks the leader to record a shard's result files
-	MethodWantsFiles Method = "files.wanted"    // asks the leader whether the files of a cancelled attempt are to be kept; unknown before level 13
-	MethodKeepFiles  Method = "files.cancelled" // asks the leader to record those files; unknown before level 13
+	MethodWantsFiles Method = "files.wanted"    // asks the leader whether the files of a cancelled attempt are to be kept
+	MethodKeepFiles  Method = "files.cancelled" // asks the leader to record those files
 	MethodKeepers    Method = "files.keepers"   // asks the leader which machines could store a second copy
 	MethodNeeded     Method = "files.needed"    // asks the leader which files the cluster still needs
 	MethodMayLeave   Method = "files.mayleave"  // asks the leader whether a job still reads its input files from the caller
 	MethodHave       Method = "files.have"      // asks a member which files it stores
-	MethodFind       Method = "files.find"      // asks the leader to search all members for files; unknown before level 9
+	MethodFind       Method = "files.find"      // asks the leader to search all members for files
 	MethodKeep       Method = "files.keep"      // asks a member to download files and respond when they are on its disk
 	MethodOriginal   Method = "files.original"  // asks the submitting machine for an input file's size and modification time
 )
@@ -28,7 +28,7 @@ type FileInputsRequest struct {
 type FileInputsReply struct {
 	Home   task.Home
 	Inputs []FileInput
-	Level  int // the cluster's level
+	Level  int // the cluster's level; without it a worker of 0.13.0 drops files
 	// Checkpoint has the files of the shard's checkpoint, if it has any. They replace the Inputs that its patterns cover.
 	Checkpoint *task.CheckpointFiles `codec:",omitempty"`
 	Shard      string                `codec:",omitempty"` // as JOB/STAGE/N; set with Checkpoint
@@ -109,11 +109,11 @@ type HaveRequest struct {
 	Sums    []task.Sum
 	Check   bool // verify the files' checksums and delete corrupt files
 	Promise bool // protect the files from deletion for some minutes, because a job will need them
-	Brief   bool // that promise is for a download, which renews it; releases before level 12 ignore this
+	Brief   bool // that promise is for a download, which renews it
 }
 
 // HaveReply says which files a machine stores. Busy and Peers are hints about the first file of the request. They are set only if the files
-// are large, and never by releases before level 9.
+// are large.
 type HaveReply struct {
 	Sums  []task.Sum
 	Busy  bool          // a large download that begins with this file would be refused now

@@ -20,7 +20,7 @@ const (
 	// MethodNotify asks a member to send a notification to a service that the leader cannot reach.
 	MethodNotify Method = "notify"
 	MethodBroken Method = "broken" // to the leader: the caller cannot apply a committed entry
-	// MethodRepaired tells the leader that the caller has repaired its damaged log. Leaders accept it from level 13.
+	// MethodRepaired tells the leader that the caller has repaired its damaged log.
 	MethodRepaired Method = "repaired"
 )
 
@@ -38,7 +38,7 @@ type RepairedRequest struct{}
 type DigestRequest struct {
 	Index    uint64
 	Digest   string          // the hash that the member should have
-	Verdicts []MemberVerdict `codec:",omitempty"` // empty before level 12, when Digest was always the leader's hash
+	Verdicts []MemberVerdict `codec:",omitempty"`
 }
 
 // MemberVerdict is an element of a list, because the decoder lets the structs in a map share their slices.
@@ -74,10 +74,10 @@ type HistoryReply struct {
 // folder.
 type TwinRequest struct {
 	Addrs    []string  // the caller's own addresses
-	Likeness *Likeness // of the caller; nil before version 0.8.0
+	Likeness *Likeness // of the caller
 
 	// Accepted is the caller's incarnation, if the ledger has accepted it and the caller is about to stop for the responding node. That node
-	// may then stop instead, and answer Out. It is 0 before version 0.10.0.
+	// may then stop instead, and answer Out.
 	Accepted uint64 `codec:",omitempty"`
 }
 
@@ -96,7 +96,6 @@ type TwinReply struct {
 	Same  bool     // the responding node itself uses the caller's node id
 	Out   bool     // the responding node shares the caller's id, but has stopped taking part in the cluster
 
-	// The fields below are empty before version 0.8.0.
 	Likeness    *Likeness // of the responding node, if Same is set
 	Incarnation uint64    // the latest start of the caller's id in the responding node's ledger
 }

@@ -9,7 +9,7 @@ import (
 const (
 	MethodRemovals  Method = "removals"
 	MethodForgotten Method = "forgotten" // takes Attempts, and returns those that belong to no stored job
-	MethodOrphans   Method = "orphans"   // level 8
+	MethodOrphans   Method = "orphans"
 )
 
 // RemovalsRequest asks which jobs were removed since a node last deleted what belongs to them.
@@ -23,14 +23,14 @@ type RemovalsReply struct {
 	Files []RemovedFile
 	Fence task.Fence // no attempt of a removed job has a higher one
 
-	Deleted uint64      // changes whenever a job is deleted, also by retention; level 8
-	Uptime  task.Millis // the cluster uptime; level 8
+	Deleted uint64      // changes whenever a job is deleted, also by retention
+	Uptime  task.Millis // the cluster uptime
 }
 
 // RemovedFile is a file of a removed job.
 type RemovedFile struct {
 	Sum      task.Sum
-	EndedAgo task.Millis // how long ago the job ended; only the first programs of level 6 read it
+	EndedAgo task.Millis // how long ago the job ended
 }
 
 // Attempts lists attempts by their fences.

@@ -2,7 +2,7 @@ package transport
 
 import "lanjobs/task/format/apitype"
 
-// MethodStorage asks a member what it stores. Level 8.
+// MethodStorage asks a member what it stores.
 const MethodStorage Method = "storage"
 
 // StorageRequest is the request of MethodStorage.

@@ -41,8 +41,8 @@ const (
 	MethodPair       Method = "pair"     // forwards a pairing request to the leader
 	MethodLogin      Method = "login"    // forwards a login request to the leader
 
-	MethodCheckpointFile Method = "checkpoint.file"     // unknown before level 11
-	MethodObstacle       Method = "checkpoint.obstacle" // unknown before level 12
+	MethodCheckpointFile Method = "checkpoint.file"
+	MethodObstacle       Method = "checkpoint.obstacle"
 )
 
 // Caller sends a request to a node, which may be the local one, and decodes the response into reply. An error from that node is a

@@ -2,7 +2,10 @@ package command
 
 import (
 	"context"
+	"errors"
+	"strings"
 
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
@@ -17,7 +20,7 @@ func (c *Call) checkVersions(v *apitype.ClusterView) error {
 
 // ExplainOldNode replaces the error of a node that is too old to know a route or a parameter. It returns other errors as they are.
 func (c *Call) ExplainOldNode(ctx context.Context, err error) error {
-	if c.API == nil || !apitype.UnknownRequest(err) {
+	if c.API == nil || !isUnknownRequest(err) {
 		return err
 	}
 	v := c.API.Status(ctx)
@@ -28,4 +31,15 @@ func (c *Call) ExplainOldNode(ctx context.Context, err error) error {
 		return tooOld
 	}
 	return err
+}
+
+// isUnknownRequest reports whether err has the words with which every release refuses a route or a parameter that it does not know.
+func isUnknownRequest(err error) bool {
+	switch {
+	case errors.Is(err, task.ErrNotFound):
+		return strings.Contains(err.Error(), "the API has no endpoint")
+	case errors.Is(err, task.ErrInvalid):
+		return strings.Contains(err.Error(), "is not known here")
+	}
+	return false
 }

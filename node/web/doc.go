@@ -53,7 +53,7 @@
 //   - An upload is one request, and cannot be resumed. Resuming would need partial files that outlive their request.
 //   - The table of items is paged by the API, because only the ledger knows the order of divided batches. Its last lines are read from the
 //     machines for each request, so the ledger stores no output for it.
-//   - Results are sorted and paged here, not in the API. A stage has at most task.MaxFiles, and older leaders can answer too.
+//   - Results are sorted and paged here, not in the API. A stage has at most task.MaxFiles.
 //   - A list folds the runs of one line, but calls a failure repaired only if the alerts would (package repair). The cluster does not
 //     know in which folder a line was typed, so a later success of the same line alone proves nothing.
 //   - Lines of a log have no numbers, because a long log loses its middle. A search result links to its line by byte offset.

@@ -144,7 +144,6 @@ func attemptsOf(t *apitype.Timeline) (all []attempt) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b attempt) int { return cmp.Compare(a.From, b.From) })
-	all = newest(all, apitype.MaxTimelineBars) // a leader of the first release sends no loads
 	links := 0
 	for i := range slices.Backward(all) {
 		at := &all[i]

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -29,16 +28,11 @@ func TestTaskWithTooManyResultsIsNotRetried(t *testing.T) {
 		{"true", nil, task.VerdictRetry},
 	} {
 		b := newTestRunner(t, func(cfg *Config) {
-			cfg.Carrier = &carrier{fetch: withFacts, save: func(context.Context, []task.File) error { return c.refusal }}
+			cfg.Carrier = &carrier{save: func(context.Context, []task.File) error { return c.refusal }}
 		})
 		_, e := b.run(leaving("out*", c.script))
 		if got := task.DefaultRetry().Judge(e.Outcome); got != c.want || strings.Count(e.Outcome.Message, task.UseAnArchive) > 1 {
 			t.Errorf("%s: the verdict on %+v is %d, want %d", c.script, e.Outcome, got, c.want)
 		}
 	}
-}
-
-func withFacts(_ context.Context, w *workspace.Workspace) error {
-	w.Facts = true
-	return nil
 }

@@ -22,5 +22,4 @@
 //     If it is gone, their users find that out by its silence. So do the users of a connection that is older than the control connection.
 //   - If no voter can be dialled in a large cluster, a few other members stand in for them.
 //   - If a member is removed, transport.Trust closes its control connections and both halves of its relayed connections.
-//   - Older versions refuse control connections. They dial and are dialled only directly.
 package relay

@@ -26,7 +26,7 @@ const (
 	kindAlive    kind = "alive"
 	kindCall     kind = "call"     // to the owner: call back with Ticket
 	kindReport   kind = "report"   // to the owner: Blocked, Members and Closed
-	kindChanges  kind = "changes"  // to the owner, if it WantsChanges: like kindReport, with only the new or changed Members, and Ended
+	kindChanges  kind = "changes"  // to the owner: like kindReport, with only the new or changed Members, and Ended
 	kindDatagram kind = "datagram" // to the owner: Data is for its gossip
 	kindForward  kind = "forward"  // from the owner: pass Data on to Node
 	kindRecheck  kind = "recheck"  // from the owner: another member cannot dial it any more
@@ -43,7 +43,7 @@ type message struct {
 	Closed  []task.NodeID `codec:",omitempty"`      // those of Members that the sender cannot dial
 	Ended   []task.NodeID `codec:",omitempty"`      // the members to which the sender can no longer relay
 
-	WantsChanges bool `codec:",omitempty"` // older versions do not know kindChanges
+	WantsChanges bool `codec:",omitempty"` // always true: 0.13.0 sends kindChanges only if it is set
 }
 
 func (m message) write(w io.Writer) error {

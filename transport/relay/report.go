@@ -69,14 +69,14 @@ func (r *Relay) makeOffers(ctx context.Context) {
 
 // report tells the owner of a control connection whether its port is blocked and to whom this node can relay, at first and after each
 // change.
-func (r *Relay) report(ctx context.Context, owner task.NodeID, c *controlConn, wantsChanges bool) {
+func (r *Relay) report(ctx context.Context, owner task.NodeID, c *controlConn) {
 	sent := -1
 	for {
 		offered := r.offered.Changed()
 		o := r.offer.Load()
 		if o.number != sent {
 			m := o.whole
-			if wantsChanges && o.number == sent+1 {
+			if o.number == sent+1 {
 				m = o.changes
 			}
 			m.Blocked = o.reach[owner]

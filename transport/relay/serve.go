@@ -41,7 +41,7 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 	}
 	switch from := transport.PeerID(conn); first.Kind {
 	case kindControl:
-		r.serveControl(ctx, from, newControlConn(conn), first.WantsChanges)
+		r.serveControl(ctx, from, newControlConn(conn))
 	case kindCallback:
 		r.calls.answer(ticket{from, first.Ticket}, transport.Bare(conn))
 	case kindConnect:
@@ -52,7 +52,7 @@ func (r *Relay) accept(ctx context.Context, conn net.Conn) {
 }
 
 // serveControl serves a member's control connection until it ends, or the member opens another.
-func (r *Relay) serveControl(ctx context.Context, from task.NodeID, c *controlConn, wantsChanges bool) {
+func (r *Relay) serveControl(ctx context.Context, from task.NodeID, c *controlConn) {
 	if old := r.routes.update(from, func(to *route) { to.in = c }).in; old != nil {
 		old.close()
 	} else {
@@ -64,7 +64,7 @@ func (r *Relay) serveControl(ctx context.Context, from task.NodeID, c *controlCo
 		}
 	})
 	r.Seen(from)
-	r.work.Go(func() { r.report(ctx, from, c, wantsChanges) })
+	r.work.Go(func() { r.report(ctx, from, c) })
 	c.run(ctx, r.cfg.Clock, func(m message) {
 		switch m.Kind {
 		case kindForward:

@@ -21,7 +21,7 @@ import (
 const longList = 100
 
 // foldedAnswer lists the unfinished jobs, and the latest run of each line. It reports false if the plain list is short, no job
-// repeats, or the folded list cannot be had, as from an older leader.
+// repeats, or the folded list cannot be had.
 func foldedAnswer(ctx context.Context, c *command.Call, filter url.Values) (_ screen.Answer, ok bool) {
 	plain, err := c.API.Try(ctx, apitype.ListJobs.Where(filter).Set("limit", strconv.Itoa(longList)))
 	if err != nil || plain.Next == "" {

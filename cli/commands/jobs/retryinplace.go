@@ -53,7 +53,7 @@ func (u *update) withoutOwnResults(ctx context.Context, names []string) []string
 	for _, request := range []apitype.Endpoint[apitype.None, apitype.List[apitype.ResultView]]{current, current.Set("previous", "1")} {
 		list, err := u.call.API.Read(ctx, request)
 		if err != nil {
-			continue // the files then count as changed; an older node has no previous results
+			continue // the files then count as changed
 		}
 		for _, v := range list.Items {
 			if v.IsResult() && !v.Untouched {

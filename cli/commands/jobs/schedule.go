@@ -324,7 +324,7 @@ func awaitCreated(ctx context.Context, c *command.Call, r *apitype.SubmitReply) 
 		if err != nil && exit.Code(err) != exit.NotFound {
 			return err
 		}
-		isReplaced := s.WaitingJob != "" && s.WaitingJob != r.ID // an older node does not name the queued run
+		isReplaced := s.WaitingJob != r.ID
 		if _, err := Jobs.Get(ctx, c, string(r.ID)); exit.Code(err) != exit.NotFound || s.Waiting == nil || isReplaced {
 			return err
 		}

@@ -103,7 +103,7 @@ func statusAnswer(ctx context.Context, c *command.Call, v *apitype.ClusterView) 
 // latestEnded is how many jobs that have ended status shows at a terminal.
 const latestEnded = 3
 
-// jobsForPeople chooses the jobs that status shows at a terminal. If not all fit, it asks for a folded list, which an older leader lacks.
+// jobsForPeople chooses the jobs that status shows at a terminal. If not all fit, it asks for a folded list.
 func jobsForPeople(ctx context.Context, c *command.Call, recent []apitype.JobView) []apitype.JobView {
 	shown := activeAndLatest(recent)
 	if len(shown) == len(recent) && len(recent) < apitype.MaxUnfinished {

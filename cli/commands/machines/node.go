@@ -243,7 +243,7 @@ func runNodeDrain(ctx context.Context, c *command.Call) error {
 // drainAwayText says that draining does not move the work of a machine that does not answer.
 func drainAwayText(n *apitype.NodeView) string {
 	text := n.Name + " does not answer; its work moves when its leases end"
-	if n.Absence != nil { // an older node sends no Absence
+	if n.Absence != nil {
 		text = n.Absence.Text
 	}
 	return text + ". Draining moves nothing sooner, because the tasks may still be running there."

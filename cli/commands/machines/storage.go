@@ -17,7 +17,7 @@ func runNodeShow(ctx context.Context, c *command.Call) error {
 		}
 		n := w.node
 		n.Tasks = w.leases
-		// An older node does not know the route. The rest is worth showing without it.
+		// The rest is worth showing even if this request fails.
 		if stored, err := c.API.Read(ctx, apitype.GetStorage.At(n.ID)); err == nil {
 			n.Storage = stored
 		}

@@ -16,8 +16,7 @@ type failureKey struct {
 	lacks task.NeedKind
 }
 
-// note takes the end of an attempt, and reports whether due will report it instead. A cluster below level 7 lists no faults, so a
-// missing program is reported with its shard too.
+// note takes the end of an attempt, and reports whether due will report it instead. A missing program is reported with its shard too.
 func (told machineFailures) note(e task.Event) bool {
 	if e.Lacks.Kind == "" || e.End == task.EndUnmet {
 		return false

@@ -126,7 +126,7 @@ func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) string {
 		if !l.Data {
 			return of + " is incomplete: " + why + " The limit is the job's keep_output."
 		}
-		return of + " is incomplete: " + why + " The task did not wait for this command: a machine runs an older lanjobs, or this command did not reach it in time."
+		return of + " is incomplete: " + why + " The task did not wait for this command, which did not reach it in time."
 	case apitype.CauseCut, apitype.CauseBuffered, apitype.CauseResumed, apitype.CauseShortCopy:
 		return of + " may be incomplete: " + why
 	}

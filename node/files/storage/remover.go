@@ -105,9 +105,6 @@ func (r *Remover) CarryOut(ctx context.Context) (again time.Duration, err error)
 	switch {
 	case reply.Count != r.progress.done:
 		return r.remove(ctx, &reply, asked)
-	case reply.Uptime == 0 && !r.late.Load(): // a leader before level 8 does not say enough for a search that nobody has asked for
-		r.nextSearch = asked + mostRest
-		return 0, nil
 	case r.Due():
 	case reply.Deleted == r.deleted:
 		return 0, nil
@@ -138,7 +135,7 @@ func (r *Remover) remove(ctx context.Context, reply *transport.RemovalsReply, as
 func (r *Remover) noteGeneration(reply *transport.RemovalsReply) {
 	p := r.progress
 	isKnown := p.generation == reply.Fence.Generation() && p.since <= reply.Uptime
-	if isKnown || reply.Uptime == 0 { // a leader before level 8 tells no uptime
+	if isKnown {
 		return
 	}
 	p.generation = reply.Fence.Generation()

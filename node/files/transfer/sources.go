@@ -94,7 +94,7 @@ func (s *sources) findAmongFew(ctx context.Context, files []task.File, t *trail)
 		return slices.ContainsFunc(in.found.of(first.Sum), func(id task.NodeID) bool { return t.mayDeliver(id) && !isBusy(in, id) && !isPoor(id) })
 	})
 	in.ask(ctx, slices.Concat(t.keepers(first.Sum), t.holders, t.peers), likelyWait)
-	t.learnPeers(in, first.Sum)
+	t.notePeers(in, first.Sum)
 	in.ask(ctx, t.peers, likelyWait)
 	isSearchDue := t.maySearch && s.Clock.Awake() >= t.nextSearch
 	if len(in.missing()) > 0 && isSearchDue {

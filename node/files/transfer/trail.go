@@ -42,11 +42,6 @@ func (t *trail) hasFailed(id task.NodeID) bool {
 	return !t.mayDeliver(id) && !errors.Is(t.outcomes[id], task.ErrConflict)
 }
 
-// wasBusy reports whether a machine has refused the last download.
-func (t *trail) wasBusy(id task.NodeID) bool {
-	return errors.Is(t.outcomes[id], task.ErrConflict) && t.outcomes[id] != filestore.ErrTaken
-}
-
 // noteSearch notes the outcome of an inquiry that has ended.
 func (t *trail) noteSearch(in *inquiry) {
 	if len(in.holders) == 0 {
@@ -56,8 +51,8 @@ func (t *trail) noteSearch(in *inquiry) {
 	t.holders = in.holders
 }
 
-// learnPeers takes the peers from the answers so far. A holder of an earlier release names none, so then any members must do.
-func (t *trail) learnPeers(in *inquiry, sum task.Sum) {
+// notePeers takes the peers from the answers so far.
+func (t *trail) notePeers(in *inquiry, sum task.Sum) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, id := range slices.Concat([]task.NodeID{t.guide}, t.keepers(sum), t.holders) {
@@ -66,10 +61,5 @@ func (t *trail) learnPeers(in *inquiry, sum task.Sum) {
 			t.peers = in.peers[id]
 			return
 		}
-	}
-	if len(t.peers) == 0 && slices.ContainsFunc(t.tried(), t.wasBusy) {
-		members := append(in.Others(), in.Self)
-		slices.Sort(members)
-		t.peers = neighbours(members, slices.Index(members, in.Self))
 	}
 }

@@ -15,5 +15,4 @@
 //   - If no leader answers, a Sleeper plans from its own copy of the ledger, or else follows the runs that it last heard of.
 //   - If a machine does not answer three tries, the leader wakes another one, and tries the first once an hour.
 //   - If the own clock is wrong, the alarm and the runs follow the cluster's time as it was before the sleep (offset.go).
-//   - If a member is below level 6, the ledger stores nothing. Alarms work, and no packets are sent.
 package wake

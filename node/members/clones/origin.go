@@ -20,7 +20,7 @@ const (
 	otherIsCopy
 )
 
-// judge compares how much each of two machines is like their node's home. other is nil if that machine runs an older version. Both machines
+// judge compares how much each of two machines is like their node's home. other is nil if that machine has not said. Both machines
 // come to the same result.
 func judge(this transport.Likeness, other *transport.Likeness) verdict {
 	if other == nil {

@@ -94,7 +94,7 @@ func (d *Digests) applied() (index uint64) {
 // Answer handles the leader's digest requests. It either returns the hash of this member's ledger at a log index, or notes the result.
 func (d *Digests) Answer(ctx context.Context, leader task.NodeID, q *transport.DigestRequest) (*transport.DigestReply, error) {
 	if q.Digest != "" {
-		d.noteResult(leader, q)
+		d.noteResult(q)
 		return &transport.DigestReply{}, nil
 	}
 	d.Ledger.digest.want(q.Index)
@@ -108,16 +108,10 @@ func (d *Digests) Answer(ctx context.Context, leader task.NodeID, q *transport.D
 	return &transport.DigestReply{Digest: digest, Index: index}, nil
 }
 
-func (d *Digests) noteResult(leader task.NodeID, q *transport.DigestRequest) {
+func (d *Digests) noteResult(q *transport.DigestRequest) {
 	verdicts := task.CopyVerdicts{}
 	for _, v := range q.Verdicts {
 		verdicts[v.Node] = v.Verdict
-	}
-	own := d.last.Load()
-	isFromOlderVersion := len(verdicts) == 0
-	if isFromOlderVersion && own != nil && own.Index == q.Index {
-		pair := comparison{index: q.Index, leader: leader, copies: 2, digests: map[task.NodeID]string{leader: q.Digest, d.Self: own.Digest}}
-		verdicts = pair.judge(d.Verdicts.All())
 	}
 	d.Verdicts.Note(verdicts)
 	d.Verdicts.keepOnlyDiffering()
@@ -194,7 +188,7 @@ func (d *Digests) announce(ctx context.Context, c comparison) {
 		if verdicts[id].Differs() {
 			d.Log.Error("the state of a member differs from that of others", "node", id, "verdict", string(verdicts[id].State), "entry", c.index, "digests", c.digests)
 		}
-		// In a tie each member gets its own hash. With another one, an older version would advise replacing its copy.
+		// A hash marks the request as a result. In a tie each member gets its own.
 		result := &transport.DigestRequest{Index: c.index, Digest: cmp.Or(c.majority(), digest), Verdicts: list}
 		if id != d.Self {
 			calls.Go(func() { _ = d.Caller.Call(ctx, id, transport.MethodDigest, result, nil) }) // the next comparison repeats it

@@ -2,7 +2,7 @@ package apitype
 
 import "lanjobs/task"
 
-// CancelShardsBody selects the shards of a job to cancel. It needs level 13.
+// CancelShardsBody selects the shards of a job to cancel.
 type CancelShardsBody struct {
 	Stage  string       `json:"stage,omitempty"` // may be empty if the job has one stage
 	Shards []task.Range `json:"shards"`

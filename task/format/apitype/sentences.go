@@ -11,8 +11,8 @@ import (
 )
 
 // This file is the decoder of the API's released sentences, with the words that their writers must use. Scripts look for "shard" and "dead"
-// in them, while a person reads "task" and "failed". Older nodes and the ledger give no fields for most of these sentences. Where a view has
-// fields, build the text from those, as ShardView.Failure does. older.go decodes the refusals of older nodes.
+// in them, while a person reads "task" and "failed". The ledger gives no fields for most of these sentences. Where a view has
+// fields, build the text from those, as ShardView.Failure does.
 
 // Dead is the reason of a shard that has failed permanently. how is empty if no attempt has ended.
 func Dead(how string) string { return labelled("dead", how) }
@@ -93,7 +93,7 @@ func (j *JobView) NoteWithoutLabel() (reason string, hasLabel bool) {
 	return reason, hasLabel
 }
 
-// shardInProse matches the word where a stored sentence or an older node uses it, and not in a name such as shards.from or shard_key.
+// shardInProse matches the word where a stored sentence uses it, and not in a name such as shards.from or shard_key.
 var shardInProse = lazy.Regexp(`((?:^|[ (])(?:\d+|the|its|this|one|no|own|many|finished|failed|on) )shard(s?(?:[ ,;)]|\.?$))`)
 
 // beforeUsersText matches the words after which a sentence may quote an item, a file name or the error of a task.

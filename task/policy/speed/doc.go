@@ -6,7 +6,7 @@
 //  2. How the machine has differed from its probe in other work.
 //  3. How it has differed in this work: in an earlier run, and then in this one.
 //
-// The probes are compared by their scores once the cluster stores those, and until then by the test of version 0.6.0.
+// The probes are compared by their scores. A stored probe without a score is compared by the test of version 0.6.0.
 //
 // Machines are compared only within one stage of one spec, because the items of another run may be heavier. The more the run times of a
 // stage scatter, the more attempts it takes to move an estimate. Times and sizes are averaged as logarithms, which damps outliers.

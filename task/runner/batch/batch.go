@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"os"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -76,10 +75,8 @@ type hand struct {
 	Item     string
 	Request  task.RequestID // the last that asked for Item
 	Fetched  bool
-	// BorrowedFiles are in the directory for this item alone. Borrowed says that the item's own file is among them: versions before 0.8.0
-	// write and read only that.
+	// BorrowedFiles are in the directory for this item alone.
 	BorrowedFiles []string `json:",omitempty"`
-	Borrowed      bool
 	Received      bool     // the task has got the answer
 	Stdout        printing `json:",omitzero"`
 	// Trouble is why the task's last request failed.
@@ -94,9 +91,6 @@ func New(cfg Config) *Dealer {
 	}
 	if text, err := files.ReadRegular(cfg.Paths.Item, 2*task.MaxSpecBytes); err != nil || json.Unmarshal(text, &d.hand) != nil {
 		d.hand = hand{}
-	}
-	if d.Borrowed && len(d.BorrowedFiles) == 0 {
-		d.BorrowedFiles = []string{d.Item}
 	}
 	d.tellWorkspace()
 	return d
@@ -151,7 +145,6 @@ func (d *Dealer) Next(ctx context.Context, request task.RequestID, answer func(i
 		if err != nil {
 			return err
 		}
-		d.Borrowed = slices.Contains(d.BorrowedFiles, d.Item)
 		d.Fetched = true
 	}
 	d.Received = answer(d.shown()) == nil

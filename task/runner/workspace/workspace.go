@@ -80,7 +80,7 @@ type Workspace struct {
 	KnownUntouched []string `json:"-"`
 	// Untouched has the stamps that the common inputs among the results had when the task started.
 	Untouched map[string]files.Stamp `json:",omitempty"`
-	// Facts is true if the cluster can store task.FileFacts. The Carrier sets it in Fetch.
+	// Facts is always true after Fetch. Only 0.13.0 reads it, when it takes a task back after a failed upgrade.
 	Facts bool `json:",omitempty"`
 	// ReadOnly names an input that lost its write permission because the disk had no room for a copy. The Carrier sets it in Fetch.
 	ReadOnly string `json:",omitempty"`
@@ -92,7 +92,7 @@ type Workspace struct {
 
 	CheckpointFiles []string `json:",omitempty"` // the stage's checkpoint_files, like Results
 	HasCheckpoint   bool     `json:"-"`          // the attempt resumes from a checkpoint
-	// AbsoluteLinks is true if the cluster can store task.AbsoluteLinks. The Carrier sets it in Fetch.
+	// AbsoluteLinks is stored for 0.13.0, like Facts.
 	AbsoluteLinks bool `json:",omitempty"`
 	// LinkTargets has the files and folders that each attempt gets from its job, as they were when the task started.
 	LinkTargets map[string]Stamp `json:",omitempty"`

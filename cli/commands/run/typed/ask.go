@@ -32,7 +32,7 @@ func ask(ctx context.Context, c *command.Call, machines []*machine, body apitype
 	body.WaitSeconds = answerWait.Seconds()
 	answers, err := c.API.Try(ctx, apitype.CheckPath.With(body))
 	if err != nil {
-		// A refusal, as by an old node or to a viewer, says nothing about the machines.
+		// A refusal, as to a viewer, says nothing about the machines.
 		isLost := ctx.Err() != nil || errors.Is(err, task.ErrNoLeader) || errors.Is(err, client.ErrBroken)
 		for _, m := range machines {
 			m.unanswered = isLost

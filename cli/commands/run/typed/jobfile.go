@@ -188,7 +188,7 @@ func fillPatterns(req *request.Request, filler *filler, flag string, patterns []
 
 func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }
 
-// json returns the job file as one line of JSON. Below level 6, only that form shows a typed command (task/spec/origin/unmarked.go).
+// json returns the job file as one line of JSON.
 func (f *file) json() ([]byte, error) {
 	text, err := json.Marshal(f)
 	return notInYAML().ReplaceAllFunc(text, func(char []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0]) }), err
