@@ -35,7 +35,7 @@ func (h *jobHandlers) params(_ context.Context, q *request) (*apitype.RecipeView
 	if err := h.inspect(q, func(_ *view.View, j *fsm.Job) error { spec = &j.Spec.Spec; return nil }); err != nil {
 		return nil, err
 	}
-	v := recipe.Describe([]byte(origin.Of(spec).File))
+	v := recipe.Describe([]byte(origin.Of(spec).File()))
 	v.Name = spec.Name
 	v.Description = spec.Description
 	v.Values = spec.Params

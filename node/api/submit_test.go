@@ -57,20 +57,13 @@ func TestSubmit(t *testing.T) {
 	}
 }
 
-// A program without the lanjobs command also learns today's keys.
-func TestSubmitOfFormerKeysHasANote(t *testing.T) {
-	var r apitype.SubmitReply
-	if newCluster(t).ask("POST", "/v1/jobs", hello+"idempotency_window: 1d\n").ok(&r); !strings.Contains(r.Note, "key_window") {
-		t.Errorf("the note is %q", r.Note)
-	}
-}
-
 func TestSubmitRefusesInvalidBodies(t *testing.T) {
 	c := newCluster(t)
 	spec := specJSON(t, hello)
 	for _, x := range []struct{ kind, body, words string }{
 		{"", "", "no job in the request body"},
 		{"", "name: hello\natempts: 5\nrun: x\n", `2:1: unknown key "atempts"`},
+		{"", hello + "idempotency_window: 1d\n", "key_window"},
 		{"", "name: hello\nfiles: [a.sh]\nrun: x\n", "only on the machine that submits"},
 		{"", "name: hello\nenv_files: [x]\nrun: x\n", "absolute"},
 		{"", "\x00", ""},

@@ -148,9 +148,9 @@ func (v *visit) loadForm(values url.Values) *jobForm {
 		f.From = new(v.get(apitype.GetJob.At(from)))
 		spec := v.get(apitype.GetJobSpec.At(f.From.ID).Set("no_items", "1"))
 		written := origin.Of(&spec)
-		isVideo = recipe.TakesFolder([]byte(written.File))
-		f.Editable = written.File != "" && !written.IsTyped()
-		f.HasKey = f.From.Key != "" || strings.Contains(written.File, "idempotency_key")
+		isVideo = recipe.TakesFolder([]byte(written.File()))
+		f.Editable = written.File() != "" && !written.IsTyped()
+		f.HasKey = f.From.Key != "" || strings.Contains(written.File(), "idempotency_key")
 		v.Title = "New job like " + f.From.Name
 		if len(f.From.Params) > 0 {
 			view = v.get(apitype.GetJobParams.At(f.From.ID))

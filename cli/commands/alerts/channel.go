@@ -122,5 +122,5 @@ func channelURL(ctx context.Context, c *command.Call, typed string) (string, err
 	if len(diags) > 0 {
 		return "", &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimRight(jobfile.Render(name, diags), "\n"), Cause: task.ErrInvalid}
 	}
-	return "job:" + origin.Of(spec).File, nil
+	return "job:" + origin.Of(spec).File(), nil
 }

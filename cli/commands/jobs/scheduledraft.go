@@ -25,7 +25,7 @@ import (
 
 // text returns the schedule as a person edits it, and the ending for a file with it.
 func (e *scheduleEdit) text() (text, ending string, err error) {
-	file := origin.Of(e.stored).File
+	file := origin.Of(e.stored).File()
 	switch {
 	case e.line != nil:
 		return e.line.Text(), ".sh", nil

@@ -32,7 +32,7 @@ func showScheduleFile(ctx context.Context, c *command.Call, name string) error {
 		return showLauncher(c, now, view)
 	}
 	lacking := from.Lacking()
-	if len(lacking) > 0 && from.File != "" { // a note on the terminal would be gone when the file is used
+	if len(lacking) > 0 && from.File() != "" { // a note on the terminal would be gone when the file is used
 		if err := c.Screen.Write(origin.LacksValues + task.OneLine(strings.Join(lacking, " ")) + "\n"); err != nil {
 			return err
 		}

@@ -39,7 +39,7 @@ func NewExpiry(c *command.Call, spec *task.Spec, after *time.Duration) *Expiry {
 	return &Expiry{
 		after:   *after,
 		results: syncer.Digest(fmt.Sprintf("%q", patterns)),
-		line:    syncer.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File, values)),
+		line:    syncer.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File(), values)),
 	}
 }
 

@@ -92,7 +92,7 @@ func (s *Sources) sharedFiles(h *History) (files []task.File) {
 	if _, isVideo := recipe.LookOfJob(s.spec); isVideo { // each result has one video, however many its job has
 		return nil
 	}
-	list := origin.ListIn(origin.Of(s.spec).File)
+	list := origin.ListIn(origin.Of(s.spec).File())
 	isLeftOut := map[string]bool{path.Clean(list.CSV): true, path.Clean(list.Lines): true}
 	for _, name := range slices.Concat(s.common, s.scripts()) {
 		isLeftOut[name] = true

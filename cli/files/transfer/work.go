@@ -64,7 +64,7 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 		patterns = slices.Concat(patterns, st.Results, st.Reports)
 		commands.WriteString(st.Run + strings.Join(st.Command, " "))
 	}
-	list := origin.ListIn(origin.Of(spec).File)
+	list := origin.ListIn(origin.Of(spec).File())
 	isNoInput := func(f task.File) bool {
 		matches := func(pattern string) bool { return MatchesForAnyItem(pattern, f.Name) }
 		isList := f.Name == path.Clean(list.CSV) || f.Name == path.Clean(list.Lines)

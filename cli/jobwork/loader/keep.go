@@ -16,10 +16,10 @@ import (
 // KeepSetValues hands the values that a schedule got from --set on to the job file that replaces it. Otherwise a change of its hour would
 // remove its password. It returns the keys that go back to what the file says instead: some variables, and all keys outside env.
 func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (reverted []string, err error) {
-	set, file := maps.Clone(l.Set), origin.Of(spec).File
+	set, file := maps.Clone(l.Set), origin.Of(spec).File()
 	reverted = slices.Sorted(maps.Keys(earlierKeys(old, file, set)))
 	var kept []string
-	was, is := jobfile.WrittenEnv(origin.Of(old).File), jobfile.WrittenEnv(file)
+	was, is := jobfile.WrittenEnv(origin.Of(old).File()), jobfile.WrittenEnv(file)
 	for _, kv := range origin.Of(old).Variables() {
 		key := "env." + kv.Name
 		before := jobfile.WrittenValues(was, kv.Name)

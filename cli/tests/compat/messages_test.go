@@ -17,17 +17,11 @@ import (
 	"lanjobs/cli/tests/repo"
 )
 
-// retiredMessages are those of the call log.search, which only went to or came from nodes before 0.5.0.
-var retiredMessages = []string{"Node Executions Text Limit", "Found Missing", "Found Missing Gaps Cut"}
-
 // A message, and each type inside it, may only gain fields at its end.
 func TestMessagesOfReleasesStay(t *testing.T) {
 	today := messagesOf(t, repo.Root)
-	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
+	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) {
 		for _, message := range capturedLines(t, commit, "messages.txt") {
-			if slices.Contains(retiredMessages, message) {
-				continue
-			}
 			if !slices.ContainsFunc(today, func(m string) bool { return strings.HasPrefix(m+" ", message+" ") }) {
 				t.Errorf("no type that nodes send begins with the fields %s any more. Add fields at the end, and keep a renamed one's name in a codec tag", message)
 			}

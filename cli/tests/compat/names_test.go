@@ -37,7 +37,7 @@ func namesOf(d *harness.Desk, source string) []string {
 
 	api := decodeJSON(d.T, repo.ReadText(d.T, source, "node/api/openapi.json")).(map[string]any)
 	for path, methods := range api["paths"].(map[string]any) {
-		path = strings.Replace(path, "/{name}", "/{name...}", 1) // as the first release wrote the same route
+		path = strings.Replace(path, "/{name}", "/{name...}", 1) // as names.txt has it
 		for method, op := range methods.(map[string]any) {
 			names = append(names, routeNames(api, op.(map[string]any), "route "+strings.ToUpper(method)+" "+path+" ")...)
 		}
@@ -136,8 +136,8 @@ func capturedLines(t *testing.T, commit, file string) []string {
 	return strings.Split(strings.TrimSpace(repo.ReadText(t, harness.CompatDir, commit, file)), "\n")
 }
 
-func TestNamesOfReleasesStay(t *testing.T) {
-	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
+func TestNamesOfTheNewestReleaseStay(t *testing.T) {
+	harness.EachCommit(t, []string{harness.Newest(t)}, func(t *testing.T, commit string) {
 		names := namesOf(harness.NewDesk(t, "lanjobs"), repo.Root)
 		for _, name := range capturedLines(t, commit, "names.txt") {
 			if _, found := slices.BinarySearch(names, name); !found {
@@ -149,16 +149,11 @@ func TestNamesOfReleasesStay(t *testing.T) {
 
 // A machine of an earlier version would run a job as if a key that it does not know were absent.
 func TestEveryKeyHasALevel(t *testing.T) {
-	first := capturedLines(t, harness.Releases(t)[0], "names.txt")
+	released := capturedLines(t, harness.Newest(t), "names.txt")
 	keys := map[string]bool{}
 	for _, name := range namesOf(harness.NewDesk(t, "lanjobs"), repo.Root) {
-		if key, is := strings.CutPrefix(name, "key "); is && !strings.Contains(key, " = ") && !slices.Contains(first, name) {
+		if key, is := strings.CutPrefix(name, "key "); is && !strings.Contains(key, " = ") && !slices.Contains(released, name) {
 			keys[strings.TrimPrefix(key, "stages.")] = true
-		}
-	}
-	for _, f := range task.Features {
-		if !keys[f.Key] {
-			t.Errorf("task.Features has %s, which is no new key of a job file", f.Key)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
@@ -173,7 +168,7 @@ func TestEveryKeyHasALevel(t *testing.T) {
 
 func TestEverySpecFieldHasALevel(t *testing.T) {
 	const route = "route POST /v1/jobs takes "
-	first, spec := capturedLines(t, harness.Releases(t)[0], "names.txt"), &task.Spec{}
+	released, spec := capturedLines(t, harness.Newest(t), "names.txt"), &task.Spec{}
 	var visit func(v reflect.Value, path string)
 	visit = func(v reflect.Value, path string) {
 		for _, f := range reflect.VisibleFields(v.Type()) {
@@ -181,7 +176,7 @@ func TestEverySpecFieldHasALevel(t *testing.T) {
 			name, _, _ := strings.Cut(tag, ",")
 			switch inner := grow(field); {
 			case name == "-":
-			case slices.Contains(first, route+path+name):
+			case slices.Contains(released, route+path+name):
 				if inner.Kind() == reflect.Struct {
 					visit(inner, path+name+".")
 				}

@@ -180,7 +180,7 @@ func (f *Form) Follow(earlier *task.Spec) {
 	again.Home.Waits = false
 	again.FromRun = false
 	again.Labels = slices.DeleteFunc(slices.Clone(again.Labels), func(kv task.KV) bool { return (&task.Spec{Labels: []task.KV{kv}}).HasReader() })
-	f.earlier, f.job = &again, []byte(origin.Of(earlier).File)
+	f.earlier, f.job = &again, []byte(origin.Of(earlier).File())
 }
 
 // changesNothing reports whether a form asks for the earlier job as it was. That works for any job, also without a job file or its lists.

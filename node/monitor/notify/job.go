@@ -18,7 +18,7 @@ import (
 // submit delivers an alert message by submitting a job that gets the message in environment variables. The message id is the job's
 // idempotency key, so a repeated message runs nothing twice.
 func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, m message) error {
-	spec, diags := jobfile.Load("job.yaml", []byte(file), jobfile.Options{})
+	spec, diags := jobfile.Load("job.yaml", []byte(jobfile.Migrated(file)), jobfile.Options{})
 	if len(diags) > 0 {
 		return invalid("the job file of this channel has errors.", "Check it with: "+paste.Command("lanjobs submit -n FILE")+" · Then add the channel again.")
 	}

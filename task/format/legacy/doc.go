@@ -1,8 +1,8 @@
-// Package legacy keeps the programs and the data of version 0.0.1 usable. That version has other formats
+// Package legacy keeps the data of version 0.0.1 usable. That version has other formats
 // under the same numbers. Everything that lanjobs knows about it is here:
 //
-//	keys.go       its job-file keys, and what they mean today; task/spec/jobfile/former.go reads them from a file
-//	spec.go       its JSON fields, which the API accepts and writes beside today's
+//	keys.go       its job-file keys, and what they mean today; jobfile.Migrated replaces them in stored text
+//	spec.go       its JSON fields, which the API accepts beside today's; it writes only those of a shown schedule
 //	snapshot*.go  converts the state in one of its backups into snapshot format 1
 //	problem.go    the refusal of its data folders and machines, with the commands that carry them over
 //

@@ -54,16 +54,18 @@ func todayOf(t *testing.T, text string) (*task.Spec, string) {
 	return s.Today()
 }
 
-// A program may fetch a spec, change it and submit it again.
-func TestShownSpecCanBeSubmittedAgain(t *testing.T) {
+// A program may have kept a spec that 0.13.0 has printed, and submit it again.
+func TestSpecWithBothKindsOfFieldsCanBeSubmittedAgain(t *testing.T) {
 	spec := &task.Spec{Name: "a", KeyWindow: task.Day, Schedule: &task.Schedule{Every: task.Day, Missed: task.MissedAll},
-		Stages: []task.StageSpec{{Name: "main", Retry: task.RetryPolicy{ExitCodes: task.ExitCodes{{From: 200, To: 1<<31 - 1, Means: task.ExitFail}}}}, {Name: "plain"}}}
-	shown, _ := json.Marshal(Show(spec))
-	if again, note := todayOf(t, string(shown)); !reflect.DeepEqual(again, spec) || note != "" {
+		Stages: []task.StageSpec{{Name: "main", Retry: task.RetryPolicy{ExitCodes: task.ExitCodes{{From: 3, To: 3, Means: task.ExitFail}}}}}}
+	const shown = `{"name":"a","key_window":86400000,"idempotency_window":86400000,
+		"schedule":{"every":86400000,"missed":"all","misfire":"run_all","misfire_grace":31622400000,"run_all_max":100},
+		"stages":[{"name":"main","retry":{"exit_codes":[{"from":3,"to":3,"means":"fail"}],"permanent_on":[3,64,65,66,78],"elsewhere_on":[69,77,126,127]}}]}`
+	if again, note := todayOf(t, shown); !reflect.DeepEqual(again, spec) || note != "" {
 		t.Errorf("%s\nbecame %+v, %q", shown, again, note)
 	}
 	for _, edit := range [][2]string{{`"missed":"all"`, `"missed":"skip"`}, {`"misfire":"run_all"`, `"misfire":"skip"`}} {
-		again, note := todayOf(t, strings.Replace(string(shown), edit[0], edit[1], 1))
+		again, note := todayOf(t, strings.Replace(shown, edit[0], edit[1], 1))
 		if wins := strings.Contains(edit[1], "missed"); (again.Schedule.Missed == task.MissedSkip) != wins || !strings.Contains(note, "missed instead of misfire") {
 			t.Errorf("with %s: %+v, %q", edit[1], again.Schedule, note)
 		}

@@ -1,6 +1,6 @@
 // Package jobfile reads job files (YAML or JSON) and turns them into a task.Spec, or into errors with line and column.
 //
-// It owns the format: which keys exist, their types, defaults and synonyms (one table, schema.go; former keys in former.go). It never starts, stores or sends
+// It owns the format: which keys exist, their types, defaults and synonyms (one table, schema.go). It never starts, stores or sends
 // anything, reads no clock, and opens files only through Options.FS. The rules that every job must keep are in package validate.
 //
 // A file passes through these steps. Each step continues after an error, so that all errors are reported at once:
@@ -14,6 +14,8 @@
 //	checker  runs validate.Each on the Spec; the positions say where an error is
 //
 // readJob connects the steps. They put errors into diagnostics and notes into remarks, and find files through jobFolder and matcher.
+//
+// Stored text may have the keys of version 0.0.1, which these steps refuse. Its readers pass it through Migrated first.
 //
 // Guesses about what is valid but probably not intended are in cli/guess/jobtext, which gets its facts from writing.go.
 //

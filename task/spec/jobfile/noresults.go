@@ -13,7 +13,7 @@ func WantsNoResults(spec *task.Spec, stage int) bool {
 	if !strings.Contains(spec.Source, key) {
 		return false
 	}
-	lists := WrittenLists(spec.Source, key)
+	lists := WrittenLists(Migrated(spec.Source), key)
 	list, isWritten := lists["stages."+spec.Stages[stage].Name+"."+key]
 	if !isWritten {
 		list, isWritten = lists[key]

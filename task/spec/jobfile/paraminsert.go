@@ -94,7 +94,7 @@ func insertValues(diags *diagnostics, root *yaml.Node, params []task.Param, know
 // fill inserts the values into a node, and reports whether the node stays. One that is nothing but an empty value does not.
 func (in *inserter) fill(n *yaml.Node, field string) (stays bool) {
 	switch {
-	case slices.Contains([]string{paramsKey, "stages", "jobs", "run", "setup"}, field), strings.HasPrefix(field, "x-"):
+	case slices.Contains([]string{paramsKey, "stages", "run", "setup"}, field), strings.HasPrefix(field, "x-"):
 	case n.Kind == yaml.ScalarNode:
 		return in.fillScalar(n, field)
 	case n.Kind == yaml.SequenceNode:

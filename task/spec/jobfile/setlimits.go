@@ -42,7 +42,7 @@ func WithLimits(spec *task.Spec, set map[string]string) (*task.Spec, []task.Diag
 	}
 	diags := found.sorted()
 	if len(diags) == 0 && spec.Source != "" {
-		out.Source, diags = WithSet(spec.Source, set)
+		out.Source, diags = WithSet(Migrated(spec.Source), set)
 	}
 	return &out, diags
 }

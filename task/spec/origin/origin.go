@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/jobfile"
 )
 
 // Kind says how a job was written.
@@ -28,8 +29,6 @@ const (
 // Origin is what a person has typed for a job or schedule. Its methods decode the parts that take time.
 type Origin struct {
 	Kind Kind
-	// File is the text of the job file, with the keys of --set. For Command, Launcher and Crontab, lanjobs has written it.
-	File string
 	// Line is the "lanjobs run --schedule …" that has made a schedule, without values that may be secret. It is "" for other jobs.
 	Line string
 	// Recipe names the recipe that File is. Only a job with an idempotency key has it.
@@ -40,8 +39,11 @@ type Origin struct {
 
 // Of returns the origin of a spec. It is fast enough for each row of a list.
 func Of(spec *task.Spec) Origin {
-	return Origin{Kind: kindOf(spec), File: spec.Source, Line: spec.Line, Recipe: spec.Recipe, spec: spec}
+	return Origin{Kind: kindOf(spec), Line: spec.Line, Recipe: spec.Recipe, spec: spec}
 }
+
+// File returns the text of the job file in today's keys, with those of --set. For Command, Launcher and Crontab, lanjobs has written it.
+func (o Origin) File() string { return jobfile.Migrated(o.spec.Source) }
 
 func kindOf(spec *task.Spec) Kind {
 	switch {

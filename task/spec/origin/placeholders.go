@@ -52,7 +52,7 @@ func (o Origin) withPlaceholders(st *task.StageSpec, word string) string {
 }
 
 func (o Origin) hasPatterns() bool {
-	list := ListIn(o.File)
+	list := ListIn(o.File())
 	return len(list.Files) > 0 && !list.IsPiped()
 }
 

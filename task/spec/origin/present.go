@@ -31,7 +31,7 @@ func WithPause(stored *task.Spec, paused bool) *task.Spec {
 func WithValues(stored *task.Spec) *task.Spec {
 	o, now := Of(stored), *stored
 	values := jobfile.Values{Notify: stored.Notify}
-	written := jobfile.WrittenEnv(o.File)
+	written := jobfile.WrittenEnv(o.File())
 	for _, kv := range o.Variables() {
 		if o.mayShow(kv, jobfile.WrittenValues(written, kv.Name)) {
 			values.Env = append(values.Env, kv)
@@ -45,7 +45,7 @@ func WithValues(stored *task.Spec) *task.Spec {
 			now.Params[i].Given = false
 		}
 	}
-	now.Source = jobfile.WithValues(lackComment().ReplaceAllString(o.File, ""), values)
+	now.Source = jobfile.WithValues(lackComment().ReplaceAllString(o.File(), ""), values)
 	return &now
 }
 

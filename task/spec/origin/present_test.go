@@ -30,7 +30,7 @@ func TestPresentFileMakesTheSameSchedule(t *testing.T) {
 	stored := loadWith(t, nightly, jobfile.Options{Set: set, Values: map[string]string{"keep": "7", "title": "a: $b #c"}})
 	stored.Notify = "phone"
 	present := WithPause(WithValues(stored), true)
-	file := Of(present).File
+	file := Of(present).File()
 	if strings.Contains(file, "hush") || !strings.Contains(file, "# every night") || len(Of(present).Variables()) != len(secrets) {
 		t.Errorf("with %v beside it, the file is:\n%s", Of(present).Variables(), file)
 	}
@@ -48,7 +48,7 @@ func TestPresentFileMakesTheSameSchedule(t *testing.T) {
 
 func TestUnchangedScheduleKeepsItsBytes(t *testing.T) {
 	const text = "name:   a\nschedule:\n    every: 5m\n\nrun: date\n"
-	if got := Of(WithPause(WithValues(load(t, text, nil)), false)).File; got != text {
+	if got := Of(WithPause(WithValues(load(t, text, nil)), false)).File(); got != text {
 		t.Errorf("got %q", got)
 	}
 }
@@ -56,19 +56,19 @@ func TestUnchangedScheduleKeepsItsBytes(t *testing.T) {
 func TestResumedScheduleSaysNothingOfAPause(t *testing.T) {
 	stored := load(t, "name: a\nschedule: {every: 5m}\nrun: date\n", map[string]string{"schedule.paused": "true"})
 	stored.Line = "lanjobs run --schedule 5m --set schedule.paused=true -- date"
-	if o := Of(WithPause(stored, false)); strings.Contains(o.File, "paused") || o.Line != "lanjobs run --schedule 5m -- date" {
-		t.Errorf("%s\n%s", o.Line, o.File)
+	if o := Of(WithPause(stored, false)); strings.Contains(o.File(), "paused") || o.Line != "lanjobs run --schedule 5m -- date" {
+		t.Errorf("%s\n%s", o.Line, o.File())
 	}
 }
 
 func TestFileOfALauncherHasItsLineUnlessThatHasASecret(t *testing.T) {
 	open := []string{"--set=env.PATH=/bin", "--each=$*", "--", "gzip", "--set=env.A=1"}
-	if again := load(t, Of(WithValues(launcher(t, "", open...))).File, nil); !slices.Equal(Of(again).Arguments(), open) {
+	if again := load(t, Of(WithValues(launcher(t, "", open...))).File(), nil); !slices.Equal(Of(again).Arguments(), open) {
 		t.Errorf("the file has the arguments %q", Of(again).Arguments())
 	}
 	present := Of(WithValues(launcher(t, "", "--set=env.DB=hush", "--", "gzip")))
-	if strings.Contains(present.File, "hush") || !slices.Equal(present.HiddenInLine(), []string{"--set env.DB"}) {
-		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File)
+	if strings.Contains(present.File(), "hush") || !slices.Equal(present.HiddenInLine(), []string{"--set env.DB"}) {
+		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File())
 	}
 	if _, has := task.Lookup(present.Variables())(ArgumentsVar); !has {
 		t.Error("the variable is lost")
@@ -89,16 +89,16 @@ func TestFileHasNoSecretParameter(t *testing.T) {
 	} {
 		stored := loadWith(t, text+c.name+": {default: old}", jobfile.Options{Values: map[string]string{c.name: c.value}})
 		present := Of(WithValues(stored))
-		if strings.Contains(present.File, c.value) == c.isSecret || slices.Contains(present.Lacking(), c.name+"=VALUE") != c.isSecret {
-			t.Errorf("with %s=%s, the file lacks %v:\n%s", c.name, c.value, present.Lacking(), present.File)
+		if strings.Contains(present.File(), c.value) == c.isSecret || slices.Contains(present.Lacking(), c.name+"=VALUE") != c.isSecret {
+			t.Errorf("with %s=%s, the file lacks %v:\n%s", c.name, c.value, present.Lacking(), present.File())
 		}
 	}
 }
 
 func TestLineOfALauncherHasNoSecretParameter(t *testing.T) {
 	present := Of(WithValues(launcher(t, "lanjobs run --schedule 5m job.yaml token=hush region=eu", "job.yaml", "token=hush", "region=eu")))
-	if strings.Contains(present.File, "hush") || !slices.Equal(present.HiddenInLine(), []string{"token=VALUE"}) {
-		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File)
+	if strings.Contains(present.File(), "hush") || !slices.Equal(present.HiddenInLine(), []string{"token=VALUE"}) {
+		t.Errorf("%v are hidden in:\n%s", present.HiddenInLine(), present.File())
 	}
 	if got := present.LineWithoutSecrets(); got != "lanjobs run --schedule 5m job.yaml region=eu" {
 		t.Errorf("the line is %s", got)
@@ -109,7 +109,7 @@ func TestFileForgetsWhatAnEarlierCopyLacked(t *testing.T) {
 	const text = "# every night\nname: a\nschedule: {every: 5m}\nrun: date\n"
 	for _, comment := range []string{"# This file lacks values that may be secret. Submit it with: token=VALUE\n",
 		"# This file lacks its line, which has a secret. In a new cluster, type:\n# cd /a && lanjobs run\n"} {
-		if got := Of(WithValues(load(t, comment+text, nil))).File; got != text {
+		if got := Of(WithValues(load(t, comment+text, nil))).File(); got != text {
 			t.Errorf("got %q", got)
 		}
 	}

@@ -12,14 +12,14 @@ import (
 )
 
 // SetKeys returns the keys outside env that the job got from --set, and that its file still has with these values.
-func (o Origin) SetKeys() map[string]string { return jobfile.SetKeys(o.File) }
+func (o Origin) SetKeys() map[string]string { return jobfile.SetKeys(o.File()) }
 
 // RecordedIn returns the keys that the text of a job file lists as given with --set, even if a person has changed their values since.
 func RecordedIn(file string) map[string]string { return jobfile.RecordedKeys(file) }
 
 // Variables returns the environment variables that the job got from --set: those that differ from its job file. They may be secrets.
 func (o Origin) Variables() (set []task.KV) {
-	written := jobfile.WrittenEnv(o.File)
+	written := jobfile.WrittenEnv(o.File())
 	for _, st := range o.spec.Stages {
 		own, inFile := written[st.Name] // lanjobs adds some stages itself
 		_, env := listed.Take(st.Env, "", 0)
@@ -37,7 +37,7 @@ func (o Origin) SetOfLine() map[string]string {
 	if arguments := o.Arguments(); arguments != nil {
 		return setIn(arguments)
 	}
-	values := RecordedIn(o.File)
+	values := RecordedIn(o.File())
 	for _, kv := range o.spec.Stages[len(o.spec.Stages)-1].Env {
 		values["env."+kv.Name] = kv.Value
 	}

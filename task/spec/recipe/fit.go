@@ -59,7 +59,7 @@ func Fit(spec *task.Spec, level int) {
 		spec.Stages[i].WeightColumn = ""
 	}
 	// Nodes read the file too, to run the job again with other values.
-	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n|, weights: frames\b`).ReplaceAllString(from.File, "")
+	spec.Source = regexp.MustCompile(`(?m)^ *on_slow: move\r?\n|, weights: frames\b`).ReplaceAllString(from.File(), "")
 }
 
 // TextForUpdate returns the job file with which a recipe updates a stored job. That is today's, except for the film of 0.5.0. Its stages pass
@@ -67,7 +67,7 @@ func Fit(spec *task.Spec, level int) {
 func TextForUpdate(name string, stored *task.Spec) []byte {
 	isFirstFilm := slices.Contains(stored.Stages[0].Results, "_film/original")
 	if name == "film" && isFirstFilm {
-		return []byte(jobfile.WithoutRecord(origin.Of(stored).File))
+		return []byte(jobfile.WithoutRecord(origin.Of(stored).File()))
 	}
 	text, _ := Text(name)
 	return text

@@ -27,7 +27,7 @@ type Change struct {
 
 // Apply returns a schedule with a change. It does not modify stored.
 func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
-	file := origin.Of(stored).File
+	file := origin.Of(stored).File()
 	if file == "" {
 		return withoutJobFile(stored, c)
 	}
@@ -88,7 +88,7 @@ func NamesMachine(condition string) bool {
 
 // keptVariables returns the variables that a schedule got from --set, except those to which a new job file gives a new value.
 func keptVariables(stored *task.Spec, text string) map[string]string {
-	was, is := jobfile.WrittenEnv(origin.Of(stored).File), jobfile.WrittenEnv(text)
+	was, is := jobfile.WrittenEnv(origin.Of(stored).File()), jobfile.WrittenEnv(text)
 	set := map[string]string{}
 	for _, kv := range origin.Of(stored).Variables() {
 		now := jobfile.WrittenValues(is, kv.Name)
@@ -108,7 +108,7 @@ func withoutReplacedSecrets(stored *task.Spec, text string) *task.Spec {
 	for i, p := range out.Params {
 		if p.Given && origin.IsSecretParam(p) {
 			written := defaultIn(text, p.Name)
-			out.Params[i].Given = written == "" || written == defaultIn(origin.Of(stored).File, p.Name)
+			out.Params[i].Given = written == "" || written == defaultIn(origin.Of(stored).File(), p.Name)
 		}
 	}
 	return &out
@@ -176,7 +176,7 @@ func checkChange(before, after *task.Spec) error {
 		return task.NewProblem(task.ErrInvalid, "the job file has no key schedule any more.", "To remove the schedule: "+paste.Command("lanjobs schedule rm %s", before.Name))
 	}
 	for _, key := range []string{"placement.same_files", "placement.prefer_same_files"} {
-		if !maps.EqualFunc(jobfile.WrittenLists(origin.Of(before).File, key), jobfile.WrittenLists(origin.Of(after).File, key), slices.Equal) {
+		if !maps.EqualFunc(jobfile.WrittenLists(origin.Of(before).File(), key), jobfile.WrittenLists(origin.Of(after).File(), key), slices.Equal) {
 			return task.NewProblem(task.ErrInvalid, "an edit cannot change "+key+", because it reads no files.", submitAgain)
 		}
 	}
