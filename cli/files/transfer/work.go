@@ -62,7 +62,8 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	var commands strings.Builder
 	for _, st := range spec.Stages {
 		patterns = slices.Concat(patterns, st.Results, st.Reports)
-		commands.WriteString(st.Run + strings.Join(st.Command, " "))
+		commands.WriteString(st.Run)
+		commands.WriteString(strings.Join(st.Command, " "))
 	}
 	list := origin.ListIn(origin.Of(spec).File())
 	isNoInput := func(f task.File) bool {
