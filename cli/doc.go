@@ -16,7 +16,8 @@
 //
 // The other folders have what the commands use. Each may import only those below it in this list:
 //
-//	jobwork    loads job files (loader), shows running jobs (follow), waits for their end (await), and ties them to a command (attach)
+//	jobwork    loads job files (loader), checks scripts for Slurm (sbatch), shows running jobs (follow), waits for their end (await),
+//	           and ties them to a command (attach)
 //	guess      suspects mistakes in job files and typed lines; for the latter, it reads the request of commands/run
 //	files      uploads and downloads (transfer), run --sync (syncer), what was delivered (receipts), and cutting standard input (blocks)
 //	command    what a command is, and what it gets when it runs

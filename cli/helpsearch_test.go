@@ -50,7 +50,7 @@ func TestHelpLeadsToTheLineToType(t *testing.T) {
 		"watch":     "lanjobs run --schedule 5m --sync",
 		"sweep":     "lanjobs run --sync --csv",
 		"disk":      "lanjobs rm --older-than",
-		"slurm":     "lanjobs submit --wait fit.slurm",
+		"slurm":     "lanjobs run --here --set env.SLURM_ARRAY_TASK_ID=3",
 		"colsep":    "--colsep TEXT",
 		"uninstall": "sudo lanjobs service uninstall",
 	} {

@@ -4,7 +4,6 @@
 //	guess     what a job does: its scripts, and the files that its tasks get. It owns the type Finding
 //	jobtext   how a job file is written
 //	cmdline   how a line is typed, and the corrected line
-//	slurm     what a script for Slurm's sbatch lacks here
 //
 // # What a guess may do
 //
@@ -46,7 +45,7 @@
 //	task/spec/jobfile       text that YAML cuts (slips.go), which only the walk through the tree sees, and "did you mean" in errors
 //	task/spec/itemlist      the separator and the header of a table
 //	task/policy/schedule    times that probably mean something else
-//	task/policy/rival       schedules that replace each other's results; the leader opens an alert for them
+//	task/policy/rival       schedules that replace each other's results
 //	task/policy/speed       the duration of work that was never measured
 //	task/runner             files that a task has made in vain (dropped.go), or has left half written (revived.go)
 //	task/runner/autosave    the moment at which no file is half written

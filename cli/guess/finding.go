@@ -18,7 +18,6 @@ const (
 	ShellVariables              // Names has the environment variables
 	ActivePython                // Names has the path of a program in the active environment
 	SharedPython                // Names has the arguments of pip install
-	WrongResults                // the job would succeed with wrong results, so it gets a warning and not a note
 )
 
 // Finding is one thing that a job or a line probably does not do as its author expects. The zero value stands for none.

@@ -39,7 +39,7 @@ func (e *Executor) suggestList(err error) error {
 // suggestCommand adds a hint to the error of a job file, if its name may be that of a program.
 func (e *Executor) suggestCommand(f *loader.File, err error) error {
 	refused, isExplained := errors.AsType[*exit.Error](err)
-	if !isExplained || refused.Cause != task.ErrInvalid || loader.LooksLikeJobFile(f.Name) || f.IsSlurmScript() {
+	if !isExplained || refused.Cause != task.ErrInvalid || loader.LooksLikeJobFile(f.Name) {
 		return err
 	}
 	info, unseen := os.Stat(e.call.Input.Path(f.Name))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/jobwork/sbatch"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
@@ -16,14 +17,13 @@ import (
 
 // RenderDiagnostics formats the errors of a job file. If a value is wrong, it lists the parameters.
 func RenderDiagnostics(c *command.Call, f *File, diags []task.Diagnostic) string {
-	if text := explainSlurmFile(c, f); text != "" {
-		return text
-	}
 	text := jobfile.Render(f.Name, diags)
 	if len(f.Params) > 0 && slices.ContainsFunc(diags, jobfile.IsAboutValue) {
 		text += "\n" + usageOf(c.Path, f)
 	} else if _, is := recipe.Text(f.Name); is && !f.IsRecipe {
 		text += fmt.Sprintf("The file %s hides the recipe of that name. For the recipe, rename the file or work in another folder.", f.Name)
+	} else if !LooksLikeJobFile(f.Name) {
+		text += sbatch.Hint(string(f.Text))
 	}
 	return strings.TrimRight(text, "\n")
 }

@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/client"
 	"lanjobs/cli/command"
 	"lanjobs/cli/guess/jobtext"
+	"lanjobs/cli/jobwork/sbatch"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -81,6 +82,11 @@ func (l *Loader) loadAll(ctx context.Context, given *Operands) (specs []*task.Sp
 			if err := l.checkResults(job.Spec, asTyped); err != nil {
 				return nil, nil, err
 			}
+			forSlurm, err := sbatch.Job{Spec: job.Spec, Dir: f.Dir, Getenv: c.Machine.Getenv}.Check()
+			if err != nil {
+				texts = append(texts, name+": "+err.Error())
+			}
+			job.Notes = append(job.Notes, forSlurm...)
 			specs, files = append(specs, job.Spec), append(files, name)
 			for _, note := range append(job.Notes, l.LintNotes(ctx, &f, job)...) {
 				notes = append(notes, name+": note: "+note)

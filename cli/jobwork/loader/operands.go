@@ -30,8 +30,6 @@ type File struct {
 	Err      error // why it cannot be read
 	// Adjust, if set, changes how the file is loaded.
 	Adjust func(*jobfile.Options)
-
-	following []string // the operands behind the first file, which are its arguments if it is a script
 }
 
 // ReadFile reads a job file. If there is no file of that name, it looks for a recipe.
@@ -82,7 +80,6 @@ func (l *Loader) ReadOperands(ctx context.Context, words []string, several bool)
 			err = AddValue(c, o.values, word) // a later file may take it
 		case i == 0, several && (len(params) == 0 || LooksLikeJobFile(word)):
 			o.Files = append(o.Files, ReadFile(ctx, c.Input, word))
-			o.Files[0].following = words[1:]
 		default:
 			bare = append(bare, word)
 		}
@@ -154,9 +151,6 @@ func LooksLikeJobFile(word string) bool {
 func (l *Loader) unexpected(ctx context.Context, o *Operands, word string) error {
 	c := l.Call
 	f := o.Files[len(o.Files)-1]
-	if text := explainSlurmFile(c, &f); text != "" {
-		return BadJobFile(text)
-	}
 	if f.Err == nil && LooksLikeJobFile(f.Name) { // an error in the file may hide its parameters
 		options := l.Options(ctx, f.Dir)
 		options.Set = nil

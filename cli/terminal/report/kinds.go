@@ -22,7 +22,6 @@ const (
 	RunInCmd       StepKind = "To run the command of cmd"
 	RunInShare     StepKind = "To run in the share, write"
 	RunBesideItems StepKind = "To run it in their folder"
-	RunLikeSbatch  StepKind = "To run it as sbatch would"
 	FilesOfFolder  StepKind = "For the files in it, write"
 )
 

@@ -1,62 +1,58 @@
 package commands
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"lanjobs/cli/terminal/exit"
-	"lanjobs/cli/terminal/report"
-	"lanjobs/task"
-	"lanjobs/task/text/paste"
 )
 
-const arrayScript = "#!/bin/sh\n#SBATCH --array=1,3,10-22:4%2 --time=1:30:00 -c 2 -p gpu\ncd $SLURM_SUBMIT_DIR\necho $SLURM_ARRAY_TASK_ID\n"
+const arrayScript = "#!/bin/sh\n#SBATCH --array=1-4\necho ${SLURM_ARRAY_TASK_ID:-1}\n"
 
-func TestTheLineForASlurmScriptRunsItsArray(t *testing.T) {
-	if paste.Here() != paste.Unix {
-		return // the line has a pipe of sh
-	}
-	for line, code := range map[string]int{
-		"lanjobs run --detach -- sh fit.sh":            exit.Done,
-		"lanjobs run --detach --shards 6 -- sh fit.sh": exit.Done,
-		"lanjobs run --detach fit.sh":                  exit.BadUsage,
-		"lanjobs run --detach fit.sh argument":         exit.BadUsage,
-		"lanjobs submit fit.sh":                        exit.BadUsage,
+func TestSlurmArrayWithoutAnIndexIsRefused(t *testing.T) {
+	for _, line := range []string{
+		"lanjobs run -q --detach -- sh fit.sh",
+		"lanjobs run -q --detach --shards 4 -- sh fit.sh",
+		"lanjobs run -q --sync --each fit.sh --results out -- sh fit.sh",
+		"lanjobs run -q --schedule 1h -- sh fit.sh",
+		"lanjobs run -q --schedule 1h --each fit.sh -- sh fit.sh",
+		"lanjobs run -q --detach job.yaml",
+		"lanjobs submit -q job.yaml",
+		"lanjobs submit -q fit.sh",
 	} {
-		b := newAdviceMachine(t)
+		b := newScheduleMachine(t)
 		b.write("fit.sh", arrayScript)
-		if b.types(line) != code {
-			t.Fatalf("%s\n%s", line, b.transcript())
+		b.write("job.yaml", "name: fit\nfiles: [fit.sh]\nrun: sh fit.sh\n")
+		if code := b.types(line); code != exit.BadUsage || len(b.api.specs) > 0 {
+			t.Errorf("%s: exit %d with %d jobs, want a refusal\n%s", line, code, len(b.api.specs), b.transcript())
 		}
-		b.wants(line, b.err.String(), "Left out: --partition=gpu")
-		b.pasteInto("bash", b.stepOf(report.RunLikeSbatch, line))
-		st := b.lastSpec().Stages[0]
-		hasIndexes := slices.Equal(st.Items, strings.Fields("1 3 10 14 18 22"))
-		hasFolder := slices.Contains(st.Env, task.KV{Name: "SLURM_SUBMIT_DIR", Value: b.w.Input.Dir})
-		if !hasIndexes || !hasFolder || st.Parallelism != 2 || strings.Contains(b.err.String(), "Slurm") {
-			t.Errorf("after %s: %+v\n%s", line, st, b.transcript())
-		}
+		b.wants(line, b.err.String(), "lanjobs help other-tools")
 	}
 }
 
-func TestQuietHidesOnlyTheNoteAboutSlurm(t *testing.T) {
+func TestSlurmArrayWithAnIndexRuns(t *testing.T) {
 	b := newAdviceMachine(t)
 	b.write("fit.sh", arrayScript)
-	b.write("both.sh", "#SBATCH --time=1\necho ${SLURM_CPUS_PER_TASK:-1}\n")
-	b.notesOnlyIf(true, "lanjobs run -q --detach -- sh fit.sh", "Slurm")
-	for _, right := range []string{
-		"#SBATCH --array=1-4\nfit ${SLURM_ARRAY_TASK_ID:-1}\n",
-		"#SBATCH --array=1-4\n[ -z \"$SLURM_ARRAY_TASK_ID\" ] && all=1\nfit $SLURM_ARRAY_TASK_ID\n",
-		"#SBATCH --time=1\nfit > log$SLURM_JOB_ID\n",
+	b.write("own.sh", "#SBATCH --array=1-4\necho ${SLURM_ARRAY_TASK_ID:-$1}\n")
+	b.write("shard.sh", "#SBATCH --array=0-3\necho ${SLURM_ARRAY_TASK_ID:-$LANJOBS_SHARD}\n")
+	b.write("indexes", "1\n2\n")
+	for _, line := range []string{
+		"lanjobs run --detach --lines indexes -- env SLURM_ARRAY_TASK_ID={} sh fit.sh",
+		"lanjobs run --detach --set env.SLURM_ARRAY_TASK_ID=3 -- sh fit.sh",
+		"lanjobs run --detach --lines indexes -- sh own.sh",
+		"lanjobs run --detach --shards 1 -- sh shard.sh",
+		"lanjobs run --detach -- cat fit.sh",
 	} {
-		b.write("right.sh", right)
-		b.notesOnlyIf(false, "lanjobs run -q --detach -- sh right.sh", "Slurm")
+		b.notesOnlyIf(false, line, "SBATCH")
 	}
-	b.notesOnlyIf(true, "lanjobs run --detach -- sh both.sh", "timeout=1m")
-	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh both.sh", "Slurm")
-	b.write("both.py", "#SBATCH --array=0-1\nprint(os.getenv('SLURM_ARRAY_TASK_ID') or os.getenv('LANJOBS_SHARD'))\n")
-	b.notesOnlyIf(false, "lanjobs run -q --detach --shards 2 -- python3 both.py", "Slurm")
+}
+
+func TestOtherSbatchLinesGetANote(t *testing.T) {
+	b := newAdviceMachine(t)
+	b.write("fit.sh", "#SBATCH --time=1\ndate\n")
+	b.write("job.yaml", "name: fit\nfiles: [fit.sh]\nrun: sh fit.sh\n")
+	b.notesOnlyIf(true, "lanjobs run --detach -- sh fit.sh", "SBATCH")
+	b.notesOnlyIf(true, "lanjobs submit job.yaml", "SBATCH")
+	b.notesOnlyIf(false, "lanjobs run -q --detach -- sh fit.sh", "SBATCH")
 }
 
 func TestAJobFileWithAnSbatchCommentStaysAJobFile(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/manual"
 	"lanjobs/task/system/systemtest"
@@ -105,15 +104,6 @@ func toolSections(t *testing.T) (sections []toolSection) {
 	return slices.DeleteFunc(sections, func(s toolSection) bool { return len(s.steps) == 0 })
 }
 
-// followStep runs a step of a guide as its reader does, and returns the output. It expects a refusal where the guide shows one.
-func (u userTerminal) followStep(step toolStep) string {
-	u.t.Helper()
-	if strings.Contains(step.shown, "is no job file") {
-		return u.paste(step.Text, int(exit.BadUsage))
-	}
-	return u.follow(step.Example)
-}
-
 // followToolSections follows each section in a shared folder of its own, between its scripts in testdata/other-tools.txtar.
 func followToolSections(t *testing.T, mini userTerminal) {
 	archive, err := txtar.ParseFile("testdata/other-tools.txtar")
@@ -134,7 +124,7 @@ func followToolSections(t *testing.T, mini userTerminal) {
 			}
 			var typed strings.Builder
 			for _, step := range section.steps {
-				mustShow(t, u.followStep(step), step.shown)
+				mustShow(t, u.follow(step.Example), step.shown)
 				if step.File == "" {
 					typed.WriteString(step.Text)
 				}

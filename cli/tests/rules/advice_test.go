@@ -31,7 +31,7 @@ func TestEveryKindOfAdviceHasAScene(t *testing.T) {
 
 // advising are the files of run, submit, get and retry, without the ending ".go".
 var advising = []string{"cli/jobwork/await/*", "cli/jobwork/follow/*", "cli/commands/jobs/get*", "cli/commands/jobs/retry*", "cli/commands/jobs/update*", "cli/jobwork/loader/*", "cli/commands/run/*", "cli/commands/run/*/*",
-	"cli/commands/submit/*", "cli/files/transfer/*", "cli/guess/cmdline/*", "cli/guess/slurm/explain"}
+	"cli/commands/submit/*", "cli/files/transfer/*", "cli/guess/cmdline/*"}
 
 // Only a report.Step has a kind, and so a scene.
 func TestEverySuggestedCommandIsAStep(t *testing.T) {
