@@ -21,10 +21,7 @@ import (
 // awkwardOnWindows adds the words that PowerShell reads or passes on in its own way. Windows has no words that are not Unicode.
 var awkwardOnWindows = append(slices.DeleteFunc(slices.Clone(awkwardValues), func(value string) bool { return !utf8.ValidString(value) }),
 	`.\My Videos\`, `\\nas\R&D 100%\\`, `C:\`, `(1)\`, `a\"b`, `say "hi" \`, `{"a":1}`, "{}", "a,b", "@list", "$env:PATH", "it’s", "„so“",
-	"-c:v", "-F:", "-Dx=a.b", "-Da::b", "--a=b.c", "1kb", "0x10", "1.10", "007", "tab\tand\\", needsPowerShell7)
-
-// needsPowerShell7 is a word that 5.1 cannot pass on.
-const needsPowerShell7 = `title="My Film"`
+	"-c:v", "-F:", "-Dx=a.b", "-Da::b", "--a=b.c", "1kb", "0x10", "1.10", "007", "tab\tand\\", `title="My Film"`)
 
 // typeIntoPowerShell runs each line by itself, after a prelude. It returns what each has printed, or "error" for one that has failed.
 func typeIntoPowerShell(t *testing.T, folder, prelude string, lines []string) []string {
@@ -67,7 +64,7 @@ func TestPowerShellPassesOnEveryWord(t *testing.T) {
 
 // No PowerShell for Linux passes words on as 5.1 does, not even with the value Legacy (issue 26432 of github.com/PowerShell/PowerShell).
 // So the real one only reads the words here, and a model passes them on.
-func TestPowerShell5PassesOnEveryWord(t *testing.T) {
+func TestPowerShell5PassesOnEachWordOrStops(t *testing.T) {
 	tier.Medium(t)
 	const prelude = `$PSNativeCommandArgumentPassing = 'Legacy'; function show { [Console]::Write($args[0]) }`
 	var values, lines []string
@@ -79,7 +76,8 @@ func TestPowerShell5PassesOnEveryWord(t *testing.T) {
 	}
 	for i, read := range typeIntoPowerShell(t, t.TempDir(), prelude, lines) {
 		want := []string{values[i], "next word"}
-		if values[i] == needsPowerShell7 {
+		wouldArrive := slices.Equal(argumentsOnWindows(commandLineOfPowerShell5(values[i], "next word")), want)
+		if !wouldArrive {
 			want[0] = "error"
 		}
 		line := commandLineOfPowerShell5(read, "next word")

@@ -71,7 +71,7 @@ func TestQuoteForSh(t *testing.T) {
 func TestQuoteForWindows(t *testing.T) {
 	for word, want := range map[string]string{
 		`C:\Users\me`: `C:\Users\me`, `C:\Program Files\x`: `"C:\Program Files\x"`, "it's": `"it's"`, "$5, it's": `'$5, it''s'`, "-a.b": `"-a.b"`,
-		`.\My Videos\`: `$(if ($PSNativeCommandArgumentPassing) {'.\My Videos\'} else {'".\My Videos\\"'})`,
+		`.\My Videos\`: `$(if ($PSNativeCommandArgumentPassing) {'.\My Videos\'} else {throw 'this needs PowerShell 7.3 or later'})`,
 		"a\tb":         `"a$([char]::ConvertFromUtf32(9))b"`,
 	} {
 		if got := quoteForWindows(word); got != want {

@@ -16,8 +16,9 @@ func quoteForWindows(word string) string {
 	case isPlain(word, `_+=:./-\`) && !isSplitAsParameter(word):
 		return word
 	case dependsOnVersion(word):
-		// Only the versions that pass each word as it is have this variable. Its value Legacy counts as false.
-		return fmt.Sprintf("$(if ($PSNativeCommandArgumentPassing) {%s} else {%s})", PowerShellString(word), forOldPowerShell(word))
+		// An older version would pass on another word, so the line stops there. Only the versions that pass each word as it is have this
+		// variable. Its value Legacy counts as false.
+		return fmt.Sprintf("$(if ($PSNativeCommandArgumentPassing) {%s} else {throw 'this needs PowerShell 7.3 or later'})", PowerShellString(word))
 	case !isVisible(word) || strings.ContainsAny(word, "$`%“”„") || strings.HasSuffix(word, `\`):
 		return PowerShellString(word)
 	}
@@ -31,44 +32,10 @@ func isSplitAsParameter(word string) bool {
 	return hasOneDash && strings.ContainsAny(word, ".:")
 }
 
-// dependsOnVersion reports whether no single string makes both 5.1 and 7 pass a word on.
+// dependsOnVersion reports whether 5.1 would drop or change a word.
 func dependsOnVersion(word string) bool {
 	escapesItsQuote := strings.HasSuffix(word, `\`) && strings.ContainsFunc(word, unicode.IsSpace)
 	return word == "" || strings.Contains(word, `"`) || escapesItsQuote
-}
-
-// forOldPowerShell returns the expression that makes 5.1 pass a word on, or that stops the command if there is none.
-func forOldPowerShell(word string) string {
-	switch {
-	case !strings.Contains(word, `"`):
-		return PowerShellString(`"` + escapeForProgram(word, true) + `"`)
-	case !strings.ContainsFunc(word, unicode.IsSpace):
-		return PowerShellString(escapeForProgram(word, false))
-	case hasSpaceOutsideQuotes(word): // 5.1 adds the quotes
-		return PowerShellString(escapeForProgram(word, true))
-	}
-	return "throw 'this needs PowerShell 7'" // 5.1 would split a word such as title="My Film", however it is quoted
-}
-
-func hasSpaceOutsideQuotes(word string) bool {
-	for i, part := range strings.Split(word, `"`) {
-		if i%2 == 0 && strings.ContainsFunc(part, unicode.IsSpace) {
-			return true
-		}
-	}
-	return false
-}
-
-// escapeForProgram escapes the quotes of a word, and the backslashes before any quote (Microsoft, "Parsing C command-line arguments").
-func escapeForProgram(word string, quoteFollows bool) string {
-	parts := strings.Split(word, `"`)
-	for i, part := range parts {
-		if i < len(parts)-1 || quoteFollows {
-			lastBackslashes := part[len(strings.TrimRight(part, `\`)):]
-			parts[i] += lastBackslashes
-		}
-	}
-	return strings.Join(parts, `\"`)
 }
 
 // PowerShellString returns a text as a string of PowerShell, for one of its own commands. The result has only visible characters.
