@@ -2,6 +2,7 @@ package itemlist
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lanjobs/task/text/lazy"
@@ -29,13 +30,14 @@ func separatorName(separator string) string {
 // separatorLine is the first line with which a file tells Excel its separator.
 var separatorLine = lazy.Regexp(`^"?(?i:sep)=([,;\t|: ])"?[,;\t]*$`)
 
-// withSeparator finds the separator of a table: the one that its first line names, or else the one that divides its header.
+// withSeparator finds the separator of a table: the one that its first line names, or else the one that divides its header. If several
+// divide the header, as in "file;size, MB", it is the only one with which every row fits.
 func withSeparator(text string, noHeader bool) (table, error) {
 	first, rest := plaintext.CutLine(text)
 	if named := separatorLine().FindStringSubmatch(first); named != nil {
 		return newTable(rest, rune(named[1][0]), 1, noHeader), nil
 	}
-	var dividing, fitting []table
+	var dividing []table
 	for _, separator := range separators {
 		t := newTable(text, separator, 0, noHeader)
 		if header, _ := t.header(); len(header.cells) > 1 {
@@ -48,22 +50,19 @@ func withSeparator(text string, noHeader bool) (table, error) {
 	case 1:
 		return dividing[0], nil
 	}
-	for _, t := range dividing {
-		header, _ := t.header() // it was read above
-		if _, err := t.filledColumns(header); err == nil {
-			fitting = append(fitting, t)
-		}
-	}
-	switch {
-	case len(fitting) == 1:
+	if fitting := slices.DeleteFunc(slices.Clone(dividing), table.hasUnfitRow); len(fitting) == 1 {
 		return fitting[0], nil
-	case len(fitting) > 1:
-		dividing = fitting
 	}
 	a, b := dividing[0].name, dividing[1].name
-	header, _ := dividing[0].header()
+	header, _ := dividing[0].header() // it was read above
 	return table{}, &Error{fmt.Sprintf("line %d may be separated by %s or by %s", header.line, separatorName(a), separatorName(b)),
 		fmt.Sprintf("remove it if it is a title. Otherwise name the separator with %s, or in a new first line, as in: sep=%s", saySeparator, b)}
+}
+
+func (t table) hasUnfitRow() bool {
+	header, _ := t.header() // filledColumns finds the same error
+	_, err := t.filledColumns(header)
+	return err != nil
 }
 
 func newTable(text string, separator rune, skipped int, noHeader bool) table {
@@ -75,47 +74,48 @@ func newTable(text string, separator rune, skipped int, noHeader bool) table {
 	return t
 }
 
-// oneColumn returns the table for a text whose first row has one cell. That row is a title if most of the others have several.
+// oneColumn returns the table for a text whose first row has one cell. That row is a title if a separator divides half of the rows or more,
+// unless all of those are numbers with a decimal comma. Otherwise the table gets a separator that divides no row.
 func oneColumn(text string, noHeader bool) (table, error) {
-	var last error
-	var whole []table // the readings in which no row is divided
+	var whole []table
+	var badQuote error
 	for _, separator := range separators {
 		t := table{text: text, separator: separator, name: string(separator), noHeader: noHeader}
-		header, _ := t.header() // the loop finds the same error
-		var example row
-		rows := 0
-		divided := 0
-		numbers := 0
-		for r, err := range t.rows() {
-			if err != nil {
-				last, divided = err, -1
-				break
-			}
-			rows++
-			if len(r.cells) > 1 {
-				divided++
-				if divided == 1 {
-					example = row{r.line, make([]string, len(r.cells))}
-				}
-				if separator == ',' && decimalComma().MatchString(strings.Join(r.cells, ",")) {
-					numbers++
-				}
-			}
+		divided, total, err := t.dividedRows()
+		if err != nil {
+			badQuote = err
+			continue
 		}
+		isText := func(r row) bool { return !decimalComma().MatchString(strings.Join(r.cells, t.name)) }
 		switch {
-		case divided == 0:
+		case len(divided) == 0:
 			whole = append(whole, t)
-		case 2*divided >= rows && numbers < divided:
-			return table{}, titleOrColumn(header, example, t.name)
+		case 2*len(divided) >= total && slices.ContainsFunc(divided, isText):
+			header, _ := t.header() // it was read above
+			return table{}, titleOrColumn(header, divided[0], t.name)
 		}
 	}
-	if len(whole) > 0 {
+	switch {
+	case len(whole) > 0:
 		return whole[0], nil
+	case badQuote != nil:
+		return table{}, badQuote
 	}
-	if last == nil {
-		return table{text: text, separator: ',', name: ",", noHeader: noHeader}, nil // reading it names the first row that is too long
+	return table{text: text, separator: ',', name: ",", noHeader: noHeader}, nil // reading it names the first row that is too long
+}
+
+// dividedRows returns the rows that have several cells, and the number of all rows.
+func (t table) dividedRows() (divided []row, total int, err error) {
+	for r, err := range t.rows() {
+		if err != nil {
+			return nil, 0, err
+		}
+		total++
+		if len(r.cells) > 1 {
+			divided = append(divided, row{r.line, slices.Clone(r.cells)})
+		}
 	}
-	return table{}, last
+	return divided, total, nil
 }
 
 // titleOrColumn returns the error for a header of one cell above a row of several.

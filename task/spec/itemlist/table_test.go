@@ -29,14 +29,27 @@ func TestATableIsTheSameHoweverItIsSaved(t *testing.T) {
 
 func TestSeparatorsInsideCellsAreText(t *testing.T) {
 	for text, want := range map[string][]string{
-		"lr\n0,1\n0,25\n":           {"0,1"},
-		"command\na; b\nc\nd\n":     {"a; b"},
-		"size, cm;name\n1;a\n2;b\n": {"1", "a"},
-		"a,b\nx;y,z\n":              {"x;y", "z"},
+		"lr\n0,1\n0,25\n":                 {"0,1"},
+		"command\na; b\nc\nd\n":           {"a; b"},
+		"size, cm;name\n1;a\n2;b\n":       {"1", "a"},
+		"file;size, MB\na.mov;12\n":       {"a.mov", "12"},
+		"file;size (w, h, d)\na.mov;12\n": {"a.mov", "12"},
+		"a,b\nx;y,z\n":                    {"x;y", "z"},
 	} {
 		if list, err := Read(strings.NewReader(text), CSV); err != nil || !slices.Equal(task.SplitRow(list.Items[0]), want) {
 			t.Errorf("%q: %+v, %v", text, list, err)
 		}
+	}
+}
+
+func TestRowsDecideTheSeparatorWithoutAHeader(t *testing.T) {
+	const first = "a.jpg,red|green|blue\n"
+	list, err := ReadTable(strings.NewReader(first+"b.jpg,red\n"), TableOptions{NoHeader: true})
+	if want := []string{"a.jpg", "red|green|blue"}; err != nil || !slices.Equal(task.SplitRow(list.Items[0]), want) {
+		t.Errorf("got %+v, %v; want the first row %q", list, err, want)
+	}
+	if list, err := ReadTable(strings.NewReader(first+"b.jpg,x|y|z\n"), TableOptions{NoHeader: true}); err == nil {
+		t.Errorf("got %q, want an error, because two separators fit", list.Items)
 	}
 }
 
@@ -71,6 +84,7 @@ func TestBadTablesAreRefusedWithTheirLine(t *testing.T) {
 		"sep=;\na;b\n1;2;3\n":      "line 3 has 3 cells",
 		"a,b\n1,\"2\n3,4\n":        "line 2 has a quote",
 		"My sweep\na;b\n1;2\n":     "line 1 looks like a title",
+		"Report\nMay\na,b\n1,2\n":  "line 1 looks like a title",
 		"My sweep,,\na,b,c\n1,2,3": "line 1 looks like a title",
 		"My sweep,\na,b\n1,2":      "line 1 looks like a title",
 		"Sweep, May\na;b\n1;2\n":   "title",
