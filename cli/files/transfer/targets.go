@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/text/lazy"
+	"lanjobs/task/text/names"
 )
 
 // Step is a job that a tool such as make has started in place of a program. The results that the job names without wildcards are its
@@ -33,7 +34,7 @@ func (r *Results) isTarget(a *arrival) bool {
 	if r.Step == nil || r.Force || !a.isResult || a.role == aSource {
 		return false
 	}
-	covers := func(target string) bool { return a.Name == target || strings.HasPrefix(a.Name, target+"/") }
+	covers := func(target string) bool { return names.IsWithin(a.Name, target) }
 	return slices.ContainsFunc(r.Step.targets, covers)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/names"
 )
 
 // This file decides which absolute links a checkpoint accepts. Each must come back as a link, together with the other links on its route,
@@ -59,7 +60,7 @@ func (w *Workspace) absoluteRoute(folder, name string) (route, bool) {
 func (w *Workspace) addCoveredLink(found *coveredFiles, pattern, name string, r route) (isAny bool, err error) {
 	mayCoverItsFiles := func(wanted string) bool { return mayLeadTo(wanted, r.end) && w.isFolder(glob.Escape(r.end)) }
 	switch {
-	case isBelow(name, r.end): // its copy would have no end
+	case names.IsBelow(name, r.end): // its copy would have no end
 		return false, refuseLink(name)
 	case Covers(found.wanted, r.end):
 		found.requireLinks(r)
@@ -107,11 +108,11 @@ func (w *Workspace) checkRequired(found *coveredFiles) error {
 	if len(found.required) == 0 {
 		return nil
 	}
-	names := found.names()
+	saved := found.names()
 	for _, link := range slices.Sorted(maps.Keys(found.required)) {
 		r, _ := w.routeTo(link)
-		for _, name := range names {
-			isInCopy := name == link || isBelow(name, link)
+		for _, name := range saved {
+			isInCopy := names.IsWithin(name, link)
 			if isInCopy && !found.has(r.end+name[len(link):]) {
 				return refuseTarget(link, r.end)
 			}

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/system/fileop"
+	"lanjobs/task/text/names"
 )
 
 // This file keeps the symbolic links of a checkpoint. Each relative one is also saved as a copy, for a machine that cannot make links.
@@ -34,15 +34,13 @@ func (w *Workspace) noteLink(found *coveredFiles, name string) {
 
 // climbsOutOfLink reports whether a link's ".." leaves a folder that is a link itself. It would lead elsewhere from a copy of that folder.
 func (w *Workspace) climbsOutOfLink(link task.CheckpointLink) bool {
-	for dir := path.Dir(link.Name); dir != "." && !isBelow(link.Target(), dir); dir = path.Dir(dir) {
+	for dir := path.Dir(link.Name); dir != "." && !names.IsBelow(link.Target(), dir); dir = path.Dir(dir) {
 		if _, err := os.Readlink(filepath.Join(w.Dir, dir)); err == nil {
 			return true
 		}
 	}
 	return false
 }
-
-func isBelow(name, folder string) bool { return strings.HasPrefix(name, folder+"/") }
 
 // heldLinks returns the required links, and those that can replace their copies, because the checkpoint has all of a copy under the
 // target's name too.

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
@@ -67,7 +66,7 @@ func (b *binder) place(sent []sentValue) {
 		sent = slices.DeleteFunc(sent, func(v sentValue) bool { return v.root == root })
 		above := path.Dir(group[0].name)
 		for _, v := range group {
-			for !isBelow(v.name, above) && above != "." {
+			for !names.IsBelow(v.name, above) && above != "." {
 				above = path.Dir(above)
 			}
 		}
@@ -88,9 +87,6 @@ func (b *binder) place(sent []sentValue) {
 		}
 	}
 }
-
-// isBelow reports whether a path is inside a folder.
-func isBelow(name, dir string) bool { return strings.HasPrefix(name, dir+"/") }
 
 // keepFiles takes over the files of a parameter from Options.Earlier.
 func (b *binder) keepFiles(p task.Param) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/text/names"
 )
 
 // sentTree is an fs.FS of the job file's folder, with the files that come from elsewhere: those of parameters, and those that the job takes
@@ -62,7 +63,7 @@ func (t *sentTree) addFolders(name string) {
 
 // overlaps reports whether a path is that of a parameter, or above or below one.
 func (t *sentTree) overlaps(name string) bool {
-	return slices.ContainsFunc(t.taken, func(other string) bool { return other == name || isBelow(name, other) || isBelow(other, name) })
+	return slices.ContainsFunc(t.taken, func(other string) bool { return names.IsWithin(name, other) || names.IsBelow(other, name) })
 }
 
 // linked returns where a path leads, if it is in a file or folder of a parameter.

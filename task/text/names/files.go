@@ -26,3 +26,14 @@ func Storable(goos, name string) error {
 	}
 	return nil
 }
+
+// IsWithin reports whether a path is a folder, or lies below it. Both are clean and have slashes. It compares text, and follows no link.
+func IsWithin(path, folder string) bool {
+	if folder == "/" {
+		return strings.HasPrefix(path, "/")
+	}
+	return path == folder || strings.HasPrefix(path, folder+"/")
+}
+
+// IsBelow is IsWithin without the folder itself.
+func IsBelow(path, folder string) bool { return path != folder && IsWithin(path, folder) }

@@ -10,3 +10,25 @@ func TestStorable(t *testing.T) {
 		}
 	}
 }
+
+func TestPathsWithinAndBelowAFolder(t *testing.T) {
+	for _, c := range []struct {
+		path, folder  string
+		within, below bool
+	}{
+		{"out/a/b", "out", true, true},
+		{"out", "out", true, false},
+		{"outer", "out", false, false},
+		{"out", "out/a", false, false},
+		{"/mnt/nas", "/", true, true},
+		{"/", "/", true, false},
+		{"out", "/", false, false},
+	} {
+		if got := IsWithin(c.path, c.folder); got != c.within {
+			t.Errorf("IsWithin(%q, %q) = %v, want %v", c.path, c.folder, got, c.within)
+		}
+		if got := IsBelow(c.path, c.folder); got != c.below {
+			t.Errorf("IsBelow(%q, %q) = %v, want %v", c.path, c.folder, got, c.below)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/text/names"
 )
 
 // ResultDir returns the deepest folder that contains all results.
@@ -30,7 +31,7 @@ func (s *Series) resultDirName() string {
 	for _, pattern := range s.Stage().Results {
 		dir := glob.Dir(pattern[:strings.IndexAny(pattern+"$", "${")])
 		common = cmp.Or(common, dir)
-		for common != path.Dir(common) && !strings.HasPrefix(dir+"/", common+"/") {
+		for common != path.Dir(common) && !names.IsWithin(dir, common) {
 			common = path.Dir(common)
 		}
 	}
