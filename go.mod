@@ -18,6 +18,7 @@ require (
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/mattn/go-runewidth v0.0.35
 	github.com/miekg/dns v1.1.76
+	github.com/moby/sys/mountinfo v0.8.0
 	github.com/nicholas-fedor/shoutrrr v0.27.0
 	github.com/prometheus/client_golang v1.25.0
 	github.com/prometheus/client_model v0.6.3

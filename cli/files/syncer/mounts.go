@@ -64,8 +64,11 @@ func (m mounts) missingMount(folder string) string {
 // the notes of folders that were deleted from the same disk.
 func (m mounts) remember(folder string) error {
 	now := mountNote{folder, m.mountOf(folder).Point}
+	if now.point == "" { // the system does not tell, so an earlier note stays
+		return nil
+	}
 	was, known := readMountNote(m.fileOf(folder))
-	cannotGoAway := now.point == "" || now.point == "/"
+	cannotGoAway := now.point == "/"
 	if was == now || !known && cannotGoAway {
 		return nil
 	}

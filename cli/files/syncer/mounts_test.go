@@ -72,3 +72,19 @@ func TestRunNamesTheDiskThatGoesAwayDuringItsJob(t *testing.T) {
 		t.Errorf("got %v, want an error about the mount", err)
 	}
 }
+
+func TestUnknownMountKeepsTheNote(t *testing.T) {
+	folder := WithoutLinks(t.TempDir())
+	point := filepath.Dir(folder)
+	m := mounts{dir: t.TempDir(), mountOf: func(string) share.Mount { return share.Mount{Point: point} }}
+	if err := m.remember(folder); err != nil {
+		t.Fatal(err)
+	}
+	point = ""
+	if err := m.remember(folder); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := m.missingMount(folder), filepath.Dir(folder); got != want {
+		t.Errorf("the missing mount is %q, want %q", got, want)
+	}
+}

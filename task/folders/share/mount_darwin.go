@@ -2,10 +2,10 @@ package share
 
 import "golang.org/x/sys/unix"
 
-func mountOf(dir string) Mount {
+func mountOf(dir string) (Mount, error) {
 	var st unix.Statfs_t
 	if unix.Statfs(dir, &st) != nil {
-		return Mount{}
+		return Mount{}, nil
 	}
-	return Mount{Point: unix.ByteSliceToString(st.Mntonname[:]), System: unix.ByteSliceToString(st.Fstypename[:])}
+	return Mount{Point: unix.ByteSliceToString(st.Mntonname[:]), System: unix.ByteSliceToString(st.Fstypename[:])}, nil
 }

@@ -1,26 +1,18 @@
 package share
 
-import (
-	"os"
-	"strings"
-)
+import "github.com/moby/sys/mountinfo"
 
-func mountOf(dir string) Mount {
-	text, _ := os.ReadFile("/proc/self/mountinfo") // a read error gives an empty Mount, which means unknown
-	return mountIn(string(text), dir)
-}
-
-// mountIn returns the innermost mount that contains dir. table has the format of /proc/self/mountinfo.
-func mountIn(table, dir string) (m Mount) {
-	for line := range strings.Lines(table) {
-		before, after, ok := strings.Cut(line, " - ")
-		left, right := strings.Fields(before), strings.Fields(after)
-		if !ok || len(left) < 5 || len(right) < 1 {
-			continue
-		}
-		if point := unescapeMount(left[4]); inside(dir, point) && len(point) >= len(m.Point) {
-			m = Mount{Point: point, System: right[0]}
+// mountOf reads the mount table, and does not touch dir as mountinfo.MountOf would: dir may be gone, or on a share that does not answer.
+func mountOf(dir string) (Mount, error) {
+	parents, err := readMountTable(mountinfo.ParentsFilter(dir))
+	var innermost Mount
+	for _, m := range parents {
+		if len(m.Mountpoint) >= len(innermost.Point) { // of mounts on the same point, the last one hides the others
+			innermost = Mount{Point: m.Mountpoint, System: m.FSType}
 		}
 	}
-	return m
+	return innermost, err
 }
+
+// readMountTable is a variable for tests.
+var readMountTable = mountinfo.GetMounts

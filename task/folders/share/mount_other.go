@@ -2,4 +2,4 @@
 
 package share
 
-func mountOf(string) Mount { return Mount{} }
+func mountOf(string) (Mount, error) { return Mount{}, nil }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"lanjobs/task/text/names"
 )
 
 // fstab is the file that lists the file systems to mount.
@@ -22,8 +24,12 @@ func Mounted(dir string) error {
 	if err != nil {
 		return err
 	}
+	m, err := mountOf(dir)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether it is mounted: %v", err) // not %w: a missing table is no missing folder
+	}
 	text, _ := os.ReadFile(fstab) // many systems have no fstab
-	return mounted(dir, mountOf(dir), plannedMounts(string(text)), errors.Is(peek(dir), io.EOF))
+	return mounted(dir, m, plannedMounts(string(text)), errors.Is(peek(dir), io.EOF))
 }
 
 // mounted returns an error if dir, which is now on file system m, looks like an unmounted share. planned lists the mount points in fstab.
@@ -31,7 +37,7 @@ func mounted(dir string, m Mount, planned []string, empty bool) error {
 	if m.Point == "" {
 		return nil
 	}
-	lost := func(point string) bool { return inside(dir, point) && point != m.Point && inside(point, m.Point) }
+	lost := func(point string) bool { return names.IsWithin(dir, point) && names.IsBelow(point, m.Point) }
 	if i := slices.IndexFunc(planned, lost); i >= 0 {
 		return fmt.Errorf("nothing is mounted on %s: mount it; it is listed in %s", planned[i], fstab)
 	}
@@ -52,23 +58,16 @@ func peek(dir string) error {
 	return err
 }
 
-func inside(path, dir string) bool {
-	return path == dir || strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
-}
-
 // plannedMounts reads the mount points of an fstab.
 func plannedMounts(text string) []string {
+	isSeparator := func(r rune) bool { return r == ' ' || r == '\t' } // a Unicode space is a part of a name, and has no escape
+	unescaper := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 	var out []string
-	for line := range strings.Lines(text) {
-		fields := strings.Fields(line)
+	for line := range strings.SplitSeq(text, "\n") {
+		fields := strings.FieldsFunc(line, isSeparator)
 		if len(fields) > 2 && !strings.HasPrefix(fields[0], "#") && strings.HasPrefix(fields[1], "/") {
-			out = append(out, filepath.Clean(unescapeMount(fields[1])))
+			out = append(out, filepath.Clean(unescaper.Replace(fields[1])))
 		}
 	}
 	return out
-}
-
-// unescapeMount decodes the escapes for blanks in fstab and mountinfo.
-func unescapeMount(s string) string {
-	return strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace(s)
 }

@@ -38,3 +38,10 @@ func TestMounted(t *testing.T) {
 		}
 	}
 }
+
+func TestUnicodeSpaceInFstabIsPartOfTheName(t *testing.T) {
+	text := "nas:/v\t/mnt/my\u00a0nas nfs ro\n//nas/写真\u30002024 /mnt/写真\u30002024 cifs ro\n"
+	if got, want := plannedMounts(text), []string{"/mnt/my\u00a0nas", "/mnt/写真\u30002024"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

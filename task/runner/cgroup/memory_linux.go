@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -17,7 +18,7 @@ func LimitMemory(total, available uint64) (uint64, uint64) {
 }
 
 // mountsAtStart is read once, not at each reading of the memory: on a machine with containers, the list of all mounts is long and slow.
-var mountsAtStart = sync.OnceValue(func() string { return ownMembership().mounts })
+var mountsAtStart = sync.OnceValue(func() []*mountinfo.Info { return ownMembership().mounts })
 
 func (m membership) limitMemory(total, available uint64) (uint64, uint64) {
 	machine := total

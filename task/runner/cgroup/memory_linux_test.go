@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 func TestMemoryOfAGroupAndItsParents(t *testing.T) {
@@ -30,8 +32,10 @@ func TestMemoryOfAGroupAndItsParents(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := membership{groups: "1:memory:/c\n0::/a/b/node\n",
-			mounts: fmt.Sprintf("1 0 0:1 / %[1]s/v1 rw - cgroup cgroup rw,memory\n2 0 0:2 / %[1]s/v2 rw - cgroup2 cgroup2 rw\n", dir)}
+		m := membership{groups: "1:memory:/c\n0::/a/b/node\n", mounts: []*mountinfo.Info{
+			{Root: "/", Mountpoint: dir + "/v1", FSType: "cgroup", VFSOptions: "rw,memory"},
+			{Root: "/", Mountpoint: dir + "/v2", FSType: "cgroup2", VFSOptions: "rw"},
+		}}
 		total, available := m.limitMemory(100*mib, 50*mib)
 		kills := m.killsAround(dir + "/v2/a/b")
 		if got := (seen{total / mib, available / mib, kills.Count(), kills.ReachedLimitMB()}); got != want {

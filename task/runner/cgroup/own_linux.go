@@ -6,16 +6,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/moby/sys/mountinfo"
 )
 
-// membership says in which control groups a process is. It has the text of the files mountinfo and cgroup in /proc.
-type membership struct{ mounts, groups string }
+// membership says in which control groups a process is.
+type membership struct {
+	mounts []*mountinfo.Info // the mounted hierarchies of control groups
+	groups string            // the text of /proc/self/cgroup
+}
 
 func ownMembership() membership {
 	// Ignore read errors: this process then has no control group.
-	mounts, _ := os.ReadFile("/proc/self/mountinfo")
+	mounts, _ := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup", "cgroup2"))
 	groups, _ := os.ReadFile("/proc/self/cgroup")
-	return membership{string(mounts), string(groups)}
+	return membership{mounts, string(groups)}
 }
 
 // unified stands for cgroup v2 in place of a controller of v1.
@@ -29,15 +34,12 @@ func ownCgroup() (string, bool) {
 // find returns the mount point of a controller, and the path of the process's group below it. Both are "" if there is none.
 func (m membership) find(controller string) (mount, below string) {
 	listed := func(list string) bool { return slices.Contains(strings.Split(list, ","), controller) }
-	for line := range strings.SplitSeq(m.mounts, "\n") {
-		before, after, _ := strings.Cut(line, " - ")
-		place := strings.Fields(before) // mount id, parent id, device, root and mount point
-		kind, _, _ := strings.Cut(after, " ")
-		matches := kind == "cgroup2"
+	for _, hierarchy := range m.mounts {
+		matches := hierarchy.FSType == "cgroup2"
 		if controller != unified {
-			matches = kind == "cgroup" && listed(after[strings.LastIndexByte(after, ' ')+1:])
+			matches = hierarchy.FSType == "cgroup" && listed(hierarchy.VFSOptions)
 		}
-		if !matches || len(place) < 5 {
+		if !matches {
 			continue
 		}
 		for line := range strings.SplitSeq(m.groups, "\n") {
@@ -45,8 +47,8 @@ func (m membership) find(controller string) (mount, below string) {
 			if len(group) < 3 || !listed(group[1]) {
 				continue
 			}
-			if below, inside := strings.CutPrefix(group[2], strings.TrimSuffix(place[3], "/")); inside {
-				return place[4], below
+			if below, inside := strings.CutPrefix(group[2], strings.TrimSuffix(hierarchy.Root, "/")); inside {
+				return hierarchy.Mountpoint, below
 			}
 		}
 	}

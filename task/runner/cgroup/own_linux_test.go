@@ -2,10 +2,11 @@ package cgroup
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/moby/sys/mountinfo"
 )
 
 func TestLowestQuotaOfAGroupAndItsParentsCounts(t *testing.T) {
@@ -22,11 +23,11 @@ func TestLowestQuotaOfAGroupAndItsParentsCounts(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := membership{groups: "2:cpuset:/docker/other\n1:cpu,cpuacct:/docker/c\n0::/a/b\n", mounts: fmt.Sprintf(`
-1 0 0:1 / %[1]s/set rw - cgroup cgroup rw,cpuset
-2 0 0:2 /docker %[1]s/v1 rw shared:1 - cgroup cgroup rw,cpu,cpuacct
-3 0 0:3 / %[1]s/v2 rw - cgroup2 cgroup2 rw
-`, dir)}
+		m := membership{groups: "2:cpuset:/docker/other\n1:cpu,cpuacct:/docker/c\n0::/a/b\n", mounts: []*mountinfo.Info{
+			{Root: "/", Mountpoint: dir + "/set", FSType: "cgroup", VFSOptions: "rw,cpuset"},
+			{Root: "/docker", Mountpoint: dir + "/v1", FSType: "cgroup", VFSOptions: "rw,cpu,cpuacct"},
+			{Root: "/", Mountpoint: dir + "/v2", FSType: "cgroup2", VFSOptions: "rw"},
+		}}
 		if got := m.limitCPU(8000); got != want {
 			t.Errorf("%v: %d, want %d", files, got, want)
 		}

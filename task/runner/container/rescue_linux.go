@@ -17,6 +17,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/text/names"
 )
 
 // survey is what init knows of the files before the command. It tells afterwards which of them would vanish with the container.
@@ -198,7 +199,7 @@ func (s *survey) keep(f leftFile, sources originals, other original) (string, er
 
 // folderFor returns the folder whose replaced.DirName keeps an original.
 func (s *survey) folderFor(o original) string {
-	if isWithin(o.path, s.workdir) {
+	if names.IsWithin(o.path, s.workdir) {
 		return s.workdir
 	}
 	above := original{path: filepath.Dir(o.path)}

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/text/names"
 )
 
 func TestMovedOriginalIsKeptAndOtherFilesAreNamed(t *testing.T) {
@@ -88,7 +89,7 @@ func surveyOfScans(t *testing.T, items string) (s *survey, top string) {
 		mounted:   mounted,
 		lasting:   mounted,
 	}
-	maps.DeleteFunc(s.folders, func(dir string, _ []string) bool { return !isWithin(dir, top) }) // other tests write there
+	maps.DeleteFunc(s.folders, func(dir string, _ []string) bool { return !names.IsWithin(dir, top) }) // other tests write there
 	s.watch()
 	return s, top
 }

@@ -9,20 +9,21 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/moby/sys/mountinfo"
+
+	"lanjobs/task/text/names"
 )
 
 // mountPoints lists what is mounted in a container, apart from its root.
 type mountPoints []string
 
 func readMountPoints() (mountPoints, error) {
-	text, err := os.ReadFile("/proc/self/mountinfo")
-	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
-	const column = 4
+	mounts, err := mountinfo.GetMounts(nil)
 	var points mountPoints
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Split(line, " ")
-		if len(fields) > column && fields[column] != "/" {
-			points = append(points, unescape.Replace(fields[column]))
+	for _, m := range mounts {
+		if m.Mountpoint != "/" {
+			points = append(points, m.Mountpoint)
 		}
 	}
 	return points, err
@@ -30,10 +31,8 @@ func readMountPoints() (mountPoints, error) {
 
 // cover reports whether a path is one of the points, or lies below one.
 func (m mountPoints) cover(path string) bool {
-	return slices.ContainsFunc(m, func(point string) bool { return isWithin(path, point) })
+	return slices.ContainsFunc(m, func(point string) bool { return names.IsWithin(path, point) })
 }
-
-func isWithin(path, dir string) bool { return strings.HasPrefix(path+"/", dir+"/") }
 
 // systemFolders get new entries from programs such as apt-get, which nobody expects to last.
 var systemFolders = []string{"/tmp", "/var/tmp", "/run", "/etc", "/usr", "/usr/share", "/var", "/var/lib", "/var/cache", "/var/log"}
