@@ -130,8 +130,8 @@ func readOutputs(path string, note func(task.KV)) ([]task.KV, error) {
 func parseOutputs(data []byte, note func(task.KV)) ([]task.KV, error) {
 	var out []task.KV
 	at := map[string]int{}
-	file, err := plaintext.Decode(data) // >> writes UTF-16 in Windows PowerShell
-	if bad, ok := errors.AsType[*plaintext.Error](err); ok && bad.UTF16 {
+	file, err := plaintext.DecodeLoosely(data) // >> writes UTF-16 in Windows PowerShell
+	if err != nil {
 		return nil, err
 	}
 	n := 0

@@ -10,6 +10,7 @@ import (
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/screen"
+	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/plaintext"
 	"lanjobs/transport/identity"
@@ -116,9 +117,12 @@ func ReadToken(ctx context.Context, c *command.Call) (string, error) {
 		if err != nil {
 			return "", c.Usage("%v", err)
 		}
-		if token, err = plaintext.Decode(data); err != nil {
+		if token, err = plaintext.DecodeLoosely(data); err != nil {
 			return "", c.Usage("%s is not a token file: %v. On a member: %s", file, err, paste.Command("lanjobs token create"))
 		}
+	}
+	if bad := names.Unfit(token); bad != "" {
+		return "", c.Usage("the token %s; %s. For a new token, type on a member: %s", bad, plaintext.Advice, paste.Command("lanjobs token create"))
 	}
 	token = strings.TrimSpace(token)
 	if token == "" && (file != "" || c.Flags.IsSet("token")) {

@@ -107,8 +107,14 @@ func testChannel(ctx context.Context, c *command.Call, ch *task.Channel) error {
 func channelURL(ctx context.Context, c *command.Call, typed string) (string, error) {
 	if typed == "-" {
 		data, err := c.Input.Small(ctx, "-", task.MaxMessageLength*8)
-		text, undecoded := plaintext.Decode(data)
-		return strings.TrimSpace(text), cmp.Or(err, undecoded)
+		if err != nil {
+			return "", err
+		}
+		text, err := plaintext.Decode(data)
+		if err != nil {
+			return "", c.Usage("standard input: %v; %s.", err, plaintext.Advice)
+		}
+		return strings.TrimSpace(text), nil
 	}
 	name, isJob := strings.CutPrefix(typed, "job:")
 	if !isJob {

@@ -39,7 +39,7 @@ func (e *scheduleEdit) text() (text, ending string, err error) {
 func (e *scheduleEdit) saveText(ctx context.Context, file string, data []byte) error {
 	text, err := plaintext.Decode(data)
 	if err != nil {
-		return e.call.Usage("%s: %v", file, err)
+		return e.call.Usage("%s: %v; %s.", file, err, plaintext.Advice)
 	}
 	original, _, err := e.text()
 	switch {

@@ -19,8 +19,8 @@ type passphrase []byte
 // secret returns what seals a backup: the first line, as a person would type it. A file that is not text, such as one of random bytes,
 // counts as it is.
 func (p passphrase) secret() string {
-	text, err := plaintext.Decode(p)
-	if err != nil {
+	text, isText := p.text()
+	if !isText {
 		return p.raw()
 	}
 	line, _ := plaintext.CutLine(text)
@@ -53,10 +53,10 @@ func (p passphrase) candidates() []string {
 
 // surprise says how the secret differs from what a person sees in the file, or returns "".
 func (p passphrase) surprise() string {
-	text, err := plaintext.Decode(p)
+	text, isText := p.text()
 	line, rest := plaintext.CutLine(text)
 	switch {
-	case err != nil:
+	case !isText:
 		return "The passphrase is not UTF-8 text, so typing it may not open the backup. Keep a copy of the passphrase file."
 	case strings.TrimSpace(line) != line:
 		return "The passphrase begins or ends with a space, which is a part of it."

@@ -125,7 +125,7 @@ func readSums(path string) (map[string]task.Sum, error) {
 	}
 	text, err := plaintext.Decode(data)
 	if err != nil {
-		return nil, refusef("", "%s cannot be read: %v", path, err)
+		return nil, refusef("", "%s cannot be read: %v; %s", path, err, plaintext.Advice)
 	}
 	sums := map[string]task.Sum{}
 	for number, line := range plaintext.Lines(text) {

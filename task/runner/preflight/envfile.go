@@ -1,7 +1,6 @@
 package preflight
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -31,9 +30,8 @@ func (s *Request) readEnvFile(path string) ([]byte, error) {
 // addFile adds the KEY=value lines of an env file. It skips blank lines and comments, and removes a leading `export ` and one pair of
 // quotes around the value. It expands only a leading ~/ without quotes. Errors omit the line, which may contain a secret.
 func (v *vars) addFile(path string, data []byte) error {
-	text, err := plaintext.Decode(data)
-	// Bytes that are not UTF-8 do no harm in a comment, so each value is checked for them below.
-	if bad, ok := errors.AsType[*plaintext.Error](err); ok && bad.UTF16 {
+	text, err := plaintext.DecodeLoosely(data) // bytes that are not UTF-8 do no harm in a comment
+	if err != nil {
 		return fmt.Errorf("env file %s %w: %s", path, err, plaintext.Advice)
 	}
 	for n, line := range plaintext.Lines(text) {

@@ -67,6 +67,7 @@ func TestEnvFileThatIsNotTextIsRefused(t *testing.T) {
 	for data, want := range map[string]string{
 		"A=1\r\nB=secret\xe4\r\n":                           "a.env line 2 is not UTF-8",
 		string(plaintext.UTF16("A=1\r\n")) + "B=secret\r\n": "a.env line 2 is not UTF-16",
+		string(plaintext.UTF16("# a\r\nA=secret\r\n")[2:]):  "save the file as UTF-8",
 		"A=secret\nB\x00=\x002\x00\n\x00":                   "a.env line 2 has a NUL",
 	} {
 		err := (&vars{index: map[string]int{}}).addFile("a.env", []byte(data))

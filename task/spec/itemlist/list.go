@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"lanjobs/task"
 	"lanjobs/task/text/names"
@@ -115,8 +116,9 @@ func readBounded(r io.Reader, format Format) ([]byte, error) {
 	}
 }
 
+// decode leaves it to the caller to check each line.
 func decode(data []byte, advice string) (string, error) {
-	text, err := plaintext.Decode(data)
+	text, err := plaintext.DecodeLoosely(data)
 	switch {
 	case len(text) > task.MaxListBytes:
 		return "", errTooLarge
@@ -136,6 +138,8 @@ func splitLines(text string, keepBlank bool) (*List, error) {
 		switch {
 		case strings.ContainsRune(line, 0):
 			return nil, &Error{fmt.Sprintf("line %d %s", n, names.Unfit(line)), plaintext.Advice + ", with one item on each line. For a list from find -print0: " + paste.Command("lanjobs run --null")}
+		case !utf8.ValidString(line):
+			return nil, &Error{fmt.Sprintf("line %d %s", n, names.Unfit(line)), plaintext.Advice}
 		case blank && !keepBlank:
 			continue
 		case blank && list.Notes == nil:

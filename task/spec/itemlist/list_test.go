@@ -53,6 +53,8 @@ func TestBadListsAreRefusedWithTheirLine(t *testing.T) {
 		{"a\nb\n", Null, "remove --null"},
 		{"one\x00two\x00", PipedLines, "--null"},
 		{"a\nb\xe4\n", SavedLines, "line 2"},
+		{string(plaintext.UTF16("a\r\n")) + "ddd\n", SavedLines, "line 2 is not UTF-16"},
+		{string(plaintext.UTF16("a\r\nb\r\n")[2:]), SavedLines, "save the file as UTF-8"},
 		{"a\x00b\xe4\x00", Null, "item 2"},
 		{"a\n" + strings.Repeat("x", task.MaxArgument+1), PipedLines, "line 2 is longer"},
 		{strings.Repeat("x\n", task.MaxShards) + "x", PipedLines, "more than 1000000"},

@@ -25,12 +25,8 @@ func decode(data []byte) (string, []task.Diagnostic) {
 	}
 	text, err := plaintext.Decode(data)
 	if bad, ok := errors.AsType[*plaintext.Error](err); ok {
-		message := fmt.Sprintf("the file is not UTF-8 (byte 0x%02X here)", bad.Byte)
-		if bad.UTF16 {
-			message = "the file begins as UTF-16, but this line is not UTF-16"
-		}
 		f.lines = splitLines(strings.ToValidUTF8(text, "\uFFFD"))
-		f.add(place{bad.Line, bad.Column, 1}, "", message, plaintext.Advice)
+		f.add(place{bad.Line, bad.Column, 1}, "", "this line "+bad.What, plaintext.Advice)
 	}
 	return text, f.all
 }

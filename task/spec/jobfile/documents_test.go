@@ -19,7 +19,7 @@ func savedForms(text string) map[string][]byte {
 	crlf := strings.ReplaceAll(text, "\n", "\r\n")
 	return map[string][]byte{
 		"LF": []byte(text), "CRLF": []byte(crlf), "CR": []byte(strings.ReplaceAll(text, "\n", "\r")),
-		"byte-order mark": []byte("\uFEFF" + crlf), "UTF-16": plaintext.UTF16(crlf), "UTF-16 without a mark": plaintext.UTF16(text)[2:],
+		"byte-order mark": []byte("\uFEFF" + crlf), "UTF-16": plaintext.UTF16(crlf),
 	}
 }
 

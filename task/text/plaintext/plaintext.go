@@ -8,6 +8,9 @@ import (
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 const byteOrderMark = "\uFEFF"
@@ -17,90 +20,61 @@ const Advice = "save the file as UTF-8"
 
 // Error says where a file stops being text. Its message quotes nothing of the file, which may hold secrets.
 type Error struct {
-	Line, Column int  // both begin at 1; Column counts characters
-	UTF16        bool // the file begins as UTF-16
-	Byte         byte // the first byte that is not UTF-8, unless UTF16 is set
+	Line, Column int    // both begin at 1; Column counts characters
+	What         string // reads well after "line 3"
 }
 
-func (e *Error) Error() string {
-	if e.UTF16 {
-		return fmt.Sprintf("line %d is not UTF-16, although the file begins as UTF-16", e.Line)
-	}
-	return fmt.Sprintf("line %d is not UTF-8", e.Line)
+func (e *Error) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.What) }
+
+func errorAt(text string, offset int, what string) error {
+	line, column := Position(text, offset)
+	return &Error{line, column, what}
 }
 
 // Decode returns the text of a file as UTF-8 without a byte-order mark. It leaves line ends as they are.
 //
-// Any error is an *Error. Decode then still returns what it has: UTF-16 up to the error, or all bytes of another file.
+// Any error is an *Error. Decode then still returns the text, so that the caller can show the line.
 func Decode(data []byte) (string, error) {
-	switch {
-	case bytes.HasPrefix(data, []byte{0xff, 0xfe}):
-		return fromUTF16(data[2:], binary.LittleEndian)
-	case bytes.HasPrefix(data, []byte{0xfe, 0xff}):
-		return fromUTF16(data[2:], binary.BigEndian)
-	case looksLikeUTF16(data, binary.LittleEndian):
-		return fromUTF16(data, binary.LittleEndian)
-	case looksLikeUTF16(data, binary.BigEndian):
-		return fromUTF16(data, binary.BigEndian)
+	text, err := DecodeLoosely(data)
+	if err != nil {
+		return text, err
 	}
-	text := strings.TrimPrefix(string(data), byteOrderMark)
 	for i, r := range text {
-		if r == utf8.RuneError && !strings.HasPrefix(text[i:], string(utf8.RuneError)) {
-			line, column := Position(text, i)
-			return text, &Error{Line: line, Column: column, Byte: text[i]}
+		switch {
+		case r == 0:
+			return text, errorAt(text, i, "has a NUL character, as in UTF-16 without a byte-order mark")
+		case r == utf8.RuneError && !strings.HasPrefix(text[i:], string(utf8.RuneError)):
+			return text, errorAt(text, i, "is not UTF-8")
 		}
 	}
 	return text, nil
 }
 
-// looksLikeUTF16 recognises UTF-16 without a byte-order mark: the first character and over 60% of all are ASCII beside a zero byte.
-// Names that are separated by zero bytes, as from find -print0, have fewer of those.
-func looksLikeUTF16(data []byte, order binary.ByteOrder) bool {
-	const shortest = 8 // bytes; fewer do not show a pattern
-	ascii := func(i int) bool { u := order.Uint16(data[i:]); return u > 0 && u < utf8.RuneSelf }
-	if len(data) < shortest || !ascii(0) {
-		return false
+// DecodeLoosely is like Decode, but refuses only damaged UTF-16. It is for callers that check each value with names.Unfit, so that a comment
+// may have any bytes.
+func DecodeLoosely(data []byte) (string, error) {
+	const damaged = "is not UTF-16, although the file begins as UTF-16"
+	decoded, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), data) // it never fails, but writes U+FFFD for bad UTF-16
+	text := string(decoded)
+	isLittleEndian := bytes.HasPrefix(data, []byte{0xff, 0xfe})
+	isBigEndian := bytes.HasPrefix(data, []byte{0xfe, 0xff})
+	if !isLittleEndian && !isBigEndian {
+		return text, nil
 	}
-	n := 0
-	for i := 0; i+1 < len(data); i += 2 {
-		if ascii(i) {
-			n++
-		}
+	if i := strings.Index(text, string(utf8.RuneError)); i >= 0 {
+		return text, errorAt(text, i, damaged)
 	}
-	return 5*n > 3*(len(data)/2)
-}
-
-func fromUTF16(data []byte, order binary.ByteOrder) (string, error) {
-	var b strings.Builder
-	rest := data
-	for len(rest) >= 2 {
-		r, size := rune(order.Uint16(rest)), 2
-		if utf16.IsSurrogate(r) {
-			if len(rest) < 4 {
-				break
-			}
-			r = utf16.DecodeRune(r, rune(order.Uint16(rest[2:])))
-			size = 4
-			if r == utf8.RuneError {
-				break
-			}
-		}
-		b.WriteRune(r)
-		rest = rest[size:]
-	}
-	text := b.String()
-	if len(rest) > 0 || order == binary.LittleEndian && endsWithByteLine(data) {
-		line, column := Position(text, len(text))
-		return text, &Error{Line: line, Column: column, UTF16: true}
+	if isLittleEndian && endsWithByteLine(data) {
+		return text, errorAt(text, len(text), damaged)
 	}
 	return text, nil
 }
 
-// endsWithByteLine reports whether little-endian UTF-16 ends with a line of single bytes. That happens when PowerShell has made a file and
-// another shell appends to it. Read as UTF-16, the line would be Chinese characters and one Indian letter.
+// endsWithByteLine reports whether little-endian UTF-16 ends with a line of single bytes. That happens when PowerShell has made a
+// file and another shell appends to it. Read as UTF-16, the line would be Chinese characters and one Indian letter.
 func endsWithByteLine(data []byte) bool {
 	n := len(data)
-	return n >= 4 && data[n-1] == '\n' && data[n-3] > ' '
+	return n >= 6 && data[n-1] == '\n' && data[n-3] > ' '
 }
 
 // CutLine returns the first line of a text without its line end, and the text after that line end.

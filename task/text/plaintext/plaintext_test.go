@@ -4,13 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
 func TestDecodeReadsEveryEncoding(t *testing.T) {
 	const text = "Key=ä😀\r\n"
 	const little, big = "K\x00e\x00y\x00=\x00\xe4\x00\x3d\xd8\x00\xde\r\x00\n\x00", "\x00K\x00e\x00y\x00=\x00\xe4\xd8\x3d\xde\x00\x00\r\x00\n"
-	for _, data := range []string{text, "\xef\xbb\xbf" + text, "\xff\xfe" + little, "\xfe\xff" + big, little, big} {
+	for _, data := range []string{text, "\xef\xbb\xbf" + text, "\xff\xfe" + little, "\xfe\xff" + big} {
 		if got, err := Decode([]byte(data)); got != text || err != nil {
 			t.Errorf("%q: %q, %v", data, got, err)
 		}
@@ -26,7 +27,7 @@ func TestDecodeReadsEveryEncoding(t *testing.T) {
 }
 
 func TestDecodeLeavesUTF8AsItIs(t *testing.T) {
-	for _, text := range []string{"", "a", "\uFFFD", "a\x00b\x00", "./a\x00./b\x00./c\x00", "a\x00bcd\x00efg\x00hij\x00"} {
+	for _, text := range []string{"", "a", "\uFFFD", "a\uFFFD\n"} {
 		if got, err := Decode([]byte(text)); got != text || err != nil {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
@@ -36,17 +37,32 @@ func TestDecodeLeavesUTF8AsItIs(t *testing.T) {
 func TestDecodeSaysWhereTextEnds(t *testing.T) {
 	start := string(UTF16("a\r\n"))
 	for data, want := range map[string]Error{
-		"a\r\nb\ré\xe4s":            {Line: 3, Column: 2, Byte: 0xe4},
-		"\xef\xbb\xbfa\xc3":         {Line: 1, Column: 2, Byte: 0xc3},
-		start + "b":                 {Line: 2, Column: 1, UTF16: true},
-		start + "\x3d\xd8":          {Line: 2, Column: 1, UTF16: true},
-		start + "\x00\xdeb\x00":     {Line: 2, Column: 1, UTF16: true},
-		start + "appended\r\n":      {Line: 2, Column: 6, UTF16: true},
-		start + "appended by sh!\n": {Line: 2, Column: 9, UTF16: true},
+		"a\r\nb\ré\xe4s":            {3, 2, "not UTF-8"},
+		"\xef\xbb\xbfa\xc3":         {1, 2, "not UTF-8"},
+		start[2:]:                   {1, 2, "without a byte-order mark"},
+		"\x00a\x00\n":               {1, 1, "without a byte-order mark"},
+		"\xff\xfea":                 {1, 1, "not UTF-16"},
+		"\xfe\xff\x00a\xd8\x3d":     {1, 2, "not UTF-16"},
+		start + "b":                 {2, 1, "not UTF-16"},
+		start + "\x3d\xd8":          {2, 1, "not UTF-16"},
+		start + "\x00\xdeb\x00":     {2, 1, "not UTF-16"},
+		start + "ddd\n":             {2, 3, "not UTF-16"},
+		start + "appended\r\n":      {2, 6, "not UTF-16"},
+		start + "appended by sh!\n": {2, 9, "not UTF-16"},
 	} {
 		_, err := Decode([]byte(data))
-		if got, ok := errors.AsType[*Error](err); !ok || *got != want {
+		got, ok := errors.AsType[*Error](err)
+		if !ok || got.Line != want.Line || got.Column != want.Column || !strings.Contains(got.What, want.What) {
 			t.Errorf("%q: %#v, want %#v", data, err, want)
+		}
+	}
+}
+
+func TestDecodeLooselyKeepsOtherBytes(t *testing.T) {
+	const text = "# gepr\xfcft \x00 \uFFFD\n"
+	for _, data := range []string{text, "\uFEFF" + text} {
+		if got, err := DecodeLoosely([]byte(data)); got != text || err != nil {
+			t.Errorf("%q: got %q, %v; want %q", data, got, err, text)
 		}
 	}
 }
