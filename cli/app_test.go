@@ -104,7 +104,7 @@ func sample(f command.Flag) (text string, value any) {
 		return "7", uint64(7)
 	case float64:
 		return "7", 7.0
-	case time.Duration, command.Age:
+	case time.Duration:
 		return "7s", 7 * time.Second
 	case []string:
 		return "a=1,2", []string{"a=1,2"}
@@ -129,7 +129,7 @@ func valueOf(v *urfave.Context, f command.Flag) any {
 		return v.Uint64(f.Name)
 	case float64:
 		return v.Float64(f.Name)
-	case time.Duration, command.Age:
+	case time.Duration:
 		return v.Duration(f.Name)
 	case []string:
 		return v.StringSlice(f.Name)

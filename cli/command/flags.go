@@ -24,7 +24,7 @@ import (
 type Flag struct {
 	Name, Short string
 	Usage       string   // the help text, with the name of the value in back quotes
-	Value       any      // the default: a bool, int, int64, uint64, float64, time.Duration, Age, Size, or []string for a repeatable flag
+	Value       any      // the default: a bool, int, int64, uint64, float64, time.Duration, Size, or []string for a repeatable flag
 	Env         string   // the environment variable that is read if the flag is not given
 	Lenient     bool     // a switch ignores an invalid value of Env, with a note; otherwise that is an error
 	Choices     []string // the allowed values of a text flag; nil allows any text
@@ -64,8 +64,6 @@ func (f *Flag) Parser() urfave.Flag {
 	case []string:
 		return &urfave.StringSliceFlag{Name: f.Name, EnvVars: env, KeepSpace: true}
 	case Size:
-		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: &v}
-	case Age:
 		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: &v}
 	case time.Duration:
 		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: (*durationValue)(&v)}
@@ -108,17 +106,6 @@ func (v *durationValue) Set(text string) error {
 	return err
 }
 
-// Age is a flag value for how old something is. It is a duration with other advice in its errors. Read it with Flags.Duration.
-type Age time.Duration
-
-func (a *Age) String() string { return time.Duration(*a).String() }
-
-func (a *Age) Set(text string) error {
-	d, err := parseDuration(text, duration.SuggestAge)
-	*a = Age(d)
-	return err
-}
-
 // FlagText returns the value of a flag as it stands on the command line, or "".
 func (c *Call) FlagText(name string) (value string) {
 	for _, word := range c.Words[:slices.Index(c.Words, "--")] {
@@ -130,9 +117,7 @@ func (c *Call) FlagText(name string) (value string) {
 }
 
 // ParseDuration parses a duration written as in job files (30s, 1h30m, 7d) or as in Go (1.5h).
-func ParseDuration(text string) (time.Duration, error) { return parseDuration(text, duration.Suggest) }
-
-func parseDuration(text string, suggest func(string, error) string) (time.Duration, error) {
+func ParseDuration(text string) (time.Duration, error) {
 	m, err := duration.Parse(text)
 	if err == nil {
 		return m.Duration(), nil
@@ -140,7 +125,7 @@ func parseDuration(text string, suggest func(string, error) string) (time.Durati
 	if d, other := time.ParseDuration(text); other == nil && d >= 0 {
 		return d, nil
 	}
-	return 0, errors.New(strings.TrimSuffix(suggest(text, err), "?"))
+	return 0, errors.New(duration.Advice)
 }
 
 // Check returns an error unless a text has the type of the flag.

@@ -3,6 +3,8 @@ package command
 import (
 	"testing"
 	"time"
+
+	"lanjobs/task/text/duration"
 )
 
 func TestParseDuration(t *testing.T) {
@@ -11,8 +13,8 @@ func TestParseDuration(t *testing.T) {
 			t.Errorf("%s: %s %v", text, got, err)
 		}
 	}
-	for text, want := range map[string]string{"5": "5s or 5m", "-5m": "a duration cannot be negative", "2 hours": "write 2h"} {
-		if _, err := ParseDuration(text); err == nil || err.Error() != want {
+	for _, text := range []string{"5", "-5m", "2 hours", "9999d"} {
+		if _, err := ParseDuration(text); err == nil || err.Error() != duration.Advice {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

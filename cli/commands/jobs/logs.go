@@ -35,7 +35,7 @@ The exit code is then 1 if the output can be data: it has no prefixes, and goes 
 			{Name: "keep-order", Value: false, Short: "k", Usage: "print what run -k prints: each task's output whole, in the order of the list"},
 			request.RecordsFlag,
 			{Name: "tail", Value: 0, Usage: "show only the last `N` lines of each attempt"},
-			{Name: "since", Value: command.Age(0), Usage: "show only attempts that began within the last `TIME` (1h, 7d)"},
+			{Name: "since", Value: time.Duration(0), Usage: "show only attempts that began within the last `TIME` (1h, 7d)"},
 			{Name: "stderr", Value: false, Usage: "show only standard error"},
 			{Name: "times", Value: false, Short: "t", Usage: "show the time before each line"},
 			{Name: "grep", Value: "", Usage: "search the output of all attempts for `TEXT`, ignoring case"},

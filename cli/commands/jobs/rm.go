@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"time"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/screen"
@@ -24,7 +25,7 @@ the audit log, the job's schedule and its values of shard_key. A name means the 
   lanjobs rm --older-than 30d
 --older-than keeps jobs that are still of use, such as those with unfetched results, and says why. To see what a machine stores:
 lanjobs node show NODE`,
-		Flags: []command.Flag{{Name: "older-than", Value: command.Age(0), Usage: "delete the jobs that ended at least `TIME` (12h, 30d) ago, instead of naming them"}},
+		Flags: []command.Flag{{Name: "older-than", Value: time.Duration(0), Usage: "delete the jobs that ended at least `TIME` (12h, 30d) ago, instead of naming them"}},
 		Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runRm,
 	}
 }

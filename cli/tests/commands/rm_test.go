@@ -123,7 +123,7 @@ func TestEveryAgeIsExplainedInDays(t *testing.T) {
 		b := newFakeMachine(t)
 		b.write("job.yaml", "name: j\nrun: echo\nretain: 1m\n")
 		b.expect(code, strings.Fields(line)...)
-		if said := b.err.String(); !strings.Contains(said, "write 30d") || strings.Contains(said, "30m") {
+		if said := b.err.String(); !strings.Contains(said, "30d") || !strings.Contains(said, "m means") {
 			t.Errorf("%s: %s", line, said)
 		}
 	}

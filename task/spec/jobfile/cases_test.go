@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lanjobs/task/spec/validate"
+	"lanjobs/task/text/duration"
 )
 
 // noon is the wall time of these tests.
@@ -15,26 +16,26 @@ var noon = Options{Dir: "/job", FS: disk, Now: time.Date(2026, 11, 29, 12, 0, 0,
 // Every error must have a line number.
 func TestCasesOfOtherSchedulers(t *testing.T) {
 	for _, c := range []struct{ row, line, want string }{
-		{"numbers", "shards: 010", "write 10 (a leading 0 means octal"},
-		{"numbers", "retry: {attempts: 08}", "write 8 (a leading 0"},
-		{"numbers", "shards: 1e3", "write 1000"},
-		{"numbers", "shards: 1_000", "write 1000"},
-		{"numbers", "shards: 3.0", "write 3"},
+		{"numbers", "shards: 010", integerAdvice},
+		{"numbers", "retry: {attempts: 08}", integerAdvice},
+		{"numbers", "shards: 1e3", integerAdvice},
+		{"numbers", "shards: 1_000", integerAdvice},
+		{"numbers", "shards: 3.0", integerAdvice},
 		{"numbers", "shards: 1:30", "is not a whole number"},
-		{"numbers", "shards: 0x10", "write 16"},
-		{"numbers", "priority: 1e1", "write 10"},
-		{"numbers", "shards: {range: 0-9, size: 0x10}", "write 16"},
+		{"numbers", "shards: 0x10", integerAdvice},
+		{"numbers", "priority: 1e1", integerAdvice},
+		{"numbers", "shards: {range: 0-9, size: 0x10}", bigAdvice},
 		{"numbers", "resources: {cpu: 1e1}", "is not a number of CPUs"},
 		{"numbers", "resources: {cpu: .5}", "is not a number of CPUs"},
 
-		{"lengths of time", "timeout: 5", "5s or 5m?"},
-		{"lengths of time", `deadline: "5"`, "5s or 5m?"},
+		{"lengths of time", "timeout: 5", duration.Advice},
+		{"lengths of time", `deadline: "5"`, duration.Advice},
 		{"lengths of time", "stall_timeout: 5m", ""},
-		{"lengths of time", "stall_timeout: 5 m", "write 5m"},
-		{"lengths of time", "start_within: 5min", "write 5m"},
+		{"lengths of time", "stall_timeout: 5 m", duration.Advice},
+		{"lengths of time", "start_within: 5min", duration.Advice},
 		{"lengths of time", "deadline: 1d", ""},
-		{"lengths of time", "schedule: {every: 1h30}", "write 1h30m"},
-		{"lengths of time", "schedule: {every: -5m}", "cannot be negative"},
+		{"lengths of time", "schedule: {every: 1h30}", duration.Advice},
+		{"lengths of time", "schedule: {every: -5m}", duration.Advice},
 		{"lengths of time", "deadline: 0", ""},
 		{"lengths of time", "schedule: {every: 1e9h}", "is not a duration"},
 
@@ -94,7 +95,7 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"", "schedule: {at: 2026-11-29T12:30, timezone: Europe/Berlin}", "is in the past"},
 		{"", "success: {at_least: all}", ""},
 		{"", "success: {at_least: any}", ""},
-		{"", "success: {at_least: All}", "write all"},
+		{"", "success: {at_least: All}", shareAdvice},
 		{"", "depends_on: [import]", "To run after another job"},
 		{"", "needs: [import]", "To run after another job"},
 		{"", "node: nas", "require: [node=nas]"},

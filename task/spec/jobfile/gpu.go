@@ -12,27 +12,17 @@ func milliGPU(s string) (int, bool) {
 	return m, s == "0" || ok && task.ValidMilliGPU(m)
 }
 
-func suggestGPU(s string) string { return GPUAdvice(s, "gpu_memory:") }
+// gpuAdvice says how to write a number of GPUs. memoryKey is how the user asks for a size instead.
+func gpuAdvice(memoryKey string) string {
+	return fmt.Sprintf("write 1 to %d, or 0.001 to 0.999 for a part of one GPU; a size belongs in %s", task.MaxGPUs, memoryKey)
+}
 
-// GPUAdvice says what to write instead of a wrong number of GPUs, and returns "" for a right one. memoryKey is how the user asks for
-// a size instead.
+// GPUAdvice returns gpuAdvice for a wrong number of GPUs, and "" for a right one.
 func GPUAdvice(s, memoryKey string) string {
 	if _, ok := milliGPU(s); ok {
 		return ""
 	}
-	f, isNumber := decimal(s)
-	_, isSize := megabytes(s)
-	switch p, isPercent := percent(s); {
-	case isPercent && p > 0:
-		return "write " + task.GPUPart(float64(p)/100)
-	case isSize:
-		return "write " + memoryKey + " " + s
-	case isNumber && f > task.MaxGPUs:
-		return fmt.Sprintf("a task can have at most %d GPUs, all on one machine", task.MaxGPUs)
-	case isNumber && f < 1:
-		return "write a fraction with at most three decimals, from 0.001 to 0.999"
-	}
-	return "gpu is a whole number or a fraction of one GPU: 0.5, 1, 2"
+	return gpuAdvice(memoryKey)
 }
 
 // SizeAdvice says what to write instead of a wrong size, and returns "" for a right one.
@@ -40,7 +30,7 @@ func SizeAdvice(s string) string {
 	if _, ok := megabytes(s); ok {
 		return ""
 	}
-	return suggestSize(s)
+	return sizeAdvice
 }
 
 // gpuOf returns what a stage asks of GPUs. Either key in a stage replaces both keys of the top level.

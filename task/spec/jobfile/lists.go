@@ -95,7 +95,7 @@ func (w *walker) list(s *scope, k *key, n *yaml.Node, field string) any {
 			if code, ok := integer(e.Value); ok {
 				numbers = append(numbers, code)
 			} else {
-				w.diags.addAt(c, item, fmt.Sprintf("%s %s is not a whole number", field, names.Quote(e.Value)), suggestNumber(e.Value))
+				w.diags.addAt(c, item, fmt.Sprintf("%s %s is not a whole number", field, names.Quote(e.Value)), integerAdvice)
 			}
 		case empty(e):
 			w.diags.addAt(c, item, field+" has an empty entry", `write "" if the empty text is meant`)

@@ -1,14 +1,25 @@
 package jobfile
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/text/duration"
-	"lanjobs/task/text/typo"
+)
+
+// The advice for a value that does not have its type.
+const (
+	integerAdvice = "write at most 9 digits, without a leading 0"
+	bigAdvice     = "write only digits, without a leading 0"
+	decimalAdvice = "write it as 2 or 1.5"
+	boolAdvice    = "write true or false"
+	spanAdvice    = "write it as 0-999999, the smaller number first; both are included"
+	cpuAdvice     = "write 4, or 0.5 for half a CPU; from 0.001 to 1024"
+	sizeAdvice    = "write 512Mi, 4Gi, 1Ti, or 0"
+	percentAdvice = "write it as 20%, from 0% to 100% and without a fraction"
+	shareAdvice   = "write 95% (from 1% to 100%), the number of tasks that must succeed, all or any"
 )
 
 func bigInteger(s string) (int64, bool) {
@@ -29,26 +40,6 @@ func span(s string) (task.RangeSpec, bool) {
 	return task.RangeSpec{Start: a, End: b + 1}, ok && ok2 && a <= b && b < task.MaxRange
 }
 
-func suggestSpan(s string) string {
-	const how = "as in range: 0-999999, from a number to one that is not smaller; both are included"
-	for _, sep := range []string{"..=", "...", "..", " to ", "–", ",", ":", "-"} {
-		first, last, ok := strings.Cut(s, sep)
-		if !ok {
-			continue
-		}
-		first, last = strings.TrimSpace(first), strings.TrimSpace(last)
-		for _, text := range []string{first + "-" + last, last + "-" + first} {
-			if _, ok := span(text); ok {
-				return "write " + text
-			}
-		}
-	}
-	if n, ok := bigInteger(s); ok && n > 0 {
-		return fmt.Sprintf("write 0-%d for that many numbers", n-1)
-	}
-	return how
-}
-
 func milliCPU(s string) (int, bool) {
 	f, ok := decimal(s)
 	if !ok {
@@ -57,19 +48,6 @@ func milliCPU(s string) (int, bool) {
 	_, fraction, _ := strings.Cut(s, ".")
 	m := math.Round(f * 1000)
 	return int(m), len(fraction) <= 3 && m >= 1 && m <= task.MaxMilliCPU
-}
-
-func suggestCPU(s string) string {
-	if n, ok := integer(strings.TrimSuffix(s, "m")); ok && strings.HasSuffix(s, "m") && n > 0 {
-		return "write " + strconv.FormatFloat(float64(n)/1000, 'f', -1, 64)
-	}
-	if p, ok := percent(s); ok && p > 0 {
-		return "write " + strconv.FormatFloat(float64(p)/100, 'f', -1, 64) + " for this share of one CPU"
-	}
-	if f, ok := decimal(s); ok && f < 0.001 {
-		return "write at least 0.001, also for a task that only waits"
-	}
-	return fmt.Sprintf("write 4, or 0.5 for half a CPU; from 0.001 to %d", task.MaxMilliCPU/1000)
 }
 
 var sizes = []struct {
@@ -95,32 +73,6 @@ func megabytes(s string) (int, bool) {
 	return 0, false
 }
 
-func suggestSize(s string) string {
-	const how = "write 512Mi, 4Gi, 1Ti, or 0"
-	text := strings.ToLower(strings.ReplaceAll(s, " ", ""))
-	if n := duration.Digits(text); n > 0 && n == len(text) {
-		return text + "Mi or " + text + "Gi?"
-	}
-	for _, u := range sizes {
-		letter := strings.ToLower(u.name[:1])
-		for _, end := range []string{letter + "ib", letter + "b", letter + "i", letter} {
-			if digits, ok := strings.CutSuffix(text, end); ok {
-				if _, ok := megabytes(digits + u.name); ok {
-					return "write " + digits + u.name
-				}
-			}
-		}
-	}
-	return how
-}
-
-func suggestPercent(s string) string {
-	if n, ok := integer(s); ok && n <= 100 {
-		return "write " + s + "%"
-	}
-	return "from 0 to 100%, without a fraction"
-}
-
 // boolean accepts the spellings of YAML 1.2.
 func boolean(s string) (value, ok bool) {
 	switch s {
@@ -130,25 +82,6 @@ func boolean(s string) (value, ok bool) {
 		return false, true
 	}
 	return false, false
-}
-
-func suggestBool(s string) string {
-	switch typo.Fold(s) {
-	case "true", "yes", "on", "1", "y":
-		return "write true"
-	case "false", "no", "off", "0", "n":
-		return "write false"
-	}
-	return "write true or false"
-}
-
-func suggestShare(s string) string {
-	if text := strings.ToLower(strings.ReplaceAll(s, " ", "")); text != s {
-		if _, ok := partOrCount(text); ok {
-			return "write " + text
-		}
-	}
-	return "write 95% (from 1% to 100%), the number of tasks that must succeed, all or any"
 }
 
 // integer parses decimal digits. It returns false for other forms of numbers, because tools disagree about them: 010 is 8 or 10, and 1e3
@@ -194,29 +127,4 @@ func partOrCount(s string) (task.Success, bool) {
 	}
 	n, ok := percent(s)
 	return task.Success{Percent: n}, ok && n > 0
-}
-
-func suggestNumber(s string) string {
-	const how = "write it with digits only"
-	text := strings.ReplaceAll(strings.TrimSpace(s), "_", "")
-	digits := strings.TrimLeft(text, "0")
-	if n := duration.Digits(text); n == len(text) && n > 0 {
-		if digits == "" {
-			digits = "0"
-		}
-		if len(digits) > 9 {
-			return "too large"
-		}
-		if len(digits) < len(text) {
-			return fmt.Sprintf("write %s (a leading 0 means octal to some tools)", digits)
-		}
-		return "write " + digits
-	}
-	if n, err := strconv.ParseInt(text, 0, 32); err == nil && n > 0 {
-		return fmt.Sprintf("write %d", n)
-	}
-	if f, err := strconv.ParseFloat(text, 64); err == nil && f > 0 && f < 1e9 && f == float64(int(f)) {
-		return fmt.Sprintf("write %d", int(f))
-	}
-	return how
 }

@@ -12,6 +12,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
+	"lanjobs/task/text/duration"
 )
 
 // awkward has the characters that shells, patterns, YAML and lanjobs itself give a meaning.
@@ -96,9 +97,9 @@ func TestWrongValuesAreRefused(t *testing.T) {
 		{"type: number", "NaN", "not a number"},
 		{"type: number, max: 51", "51.5", "more than 51"},
 		{"type: integer", "1.5", "not a whole number"},
-		{"type: integer", "010", "write 10"},
+		{"type: integer", "010", "leading 0"},
 		{"type: boolean", "yes", "write true"},
-		{"type: duration", "30", "30s or 30m"},
+		{"type: duration", "30", duration.Advice},
 		{"type: duration, min: 1m", "59s", "less than 1m"},
 		{"type: range", "9-1", "not a range"},
 		{"choices: [libx264, libx265]", "libx256", "did you mean"},

@@ -63,17 +63,17 @@ func parseValue(t task.ParamType, text string) (string, *badValue) {
 		}
 	case task.ParamInteger:
 		if _, ok := bigInteger(unsigned); !ok {
-			return "", &badValue{"is not a whole number", suggestNumber(text)}
+			return "", &badValue{"is not a whole number", "write it as 23 or -5, without a leading 0"}
 		}
 	case task.ParamBoolean:
 		is, ok := boolean(text)
 		if !ok {
-			return "", &badValue{"is neither true nor false", suggestBool(text)}
+			return "", &badValue{"is neither true nor false", boolAdvice}
 		}
 		return strconv.FormatBool(is), nil
 	case task.ParamDuration:
 		if _, err := duration.Parse(text); err != nil {
-			return "", &badValue{err.Error(), duration.Suggest(text, err)}
+			return "", &badValue{err.Error(), duration.Advice}
 		}
 	case task.ParamRange:
 		if _, single := bigInteger(text); single {

@@ -72,7 +72,7 @@ func changeOf(s setting, found *diagnostics) func(*task.StageSpec) {
 	if key == atLeastKey {
 		needed, isValid := partOrCount(text)
 		if !isValid {
-			found.refuseFlag(s.flag, "the value is neither a percentage nor a count", suggestShare(text))
+			found.refuseFlag(s.flag, "the value is neither a percentage nor a count", shareAdvice)
 			return nil
 		}
 		return func(st *task.StageSpec) {
@@ -82,7 +82,7 @@ func changeOf(s setting, found *diagnostics) func(*task.StageSpec) {
 	}
 	limit, err := duration.Parse(text)
 	if err != nil {
-		found.refuseFlag(s.flag, "the value "+err.Error(), duration.Suggest(text, err))
+		found.refuseFlag(s.flag, "the value "+err.Error(), duration.Advice)
 		return nil
 	}
 	if key == "timeout" {

@@ -14,6 +14,9 @@ import (
 // Max is the longest duration that a job file may specify.
 const Max = 3650 * task.Day
 
+// Advice says how to write a duration. It names the unit m, because people may take it for months.
+const Advice = "write it as 250ms, 90s, 1h30m or 30d, up to 3650d; m means minutes"
+
 var units = []struct {
 	name, word string
 	size       task.Millis
@@ -131,89 +134,4 @@ func Format(m task.Millis) string {
 		}
 	}
 	return b.String()
-}
-
-// spellings maps common names of time units to their short forms, for suggesting corrections.
-var spellings = map[string]string{
-	"ms": "ms", "msec": "ms", "msecs": "ms", "millis": "ms", "millisecond": "ms", "milliseconds": "ms",
-	"s": "s", "sec": "s", "secs": "s", "second": "s", "seconds": "s",
-	"m": "m", "min": "m", "mins": "m", "minute": "m", "minutes": "m",
-	"h": "h", "hr": "h", "hrs": "h", "hour": "h", "hours": "h",
-	"d": "d", "day": "d", "days": "d", "w": "w", "wk": "w", "week": "w", "weeks": "w",
-}
-
-// Suggest returns a likely correction for a text that Parse refused with err.
-func Suggest(s string, err error) string {
-	if errors.Is(err, errTooLong) {
-		return "at most " + strconv.Itoa(int(Max/task.Day)) + "d"
-	}
-	text := strings.ReplaceAll(strings.TrimSpace(s), " ", "")
-	if strings.HasPrefix(text, "-") {
-		return "a duration cannot be negative"
-	}
-	if n := Digits(text); n > 0 && n == len(text) {
-		return text + "s or " + text + "m?"
-	}
-	days := inDays(text)
-	meant, isUnderstood := respell(text)
-	switch {
-	case days != "" && isUnderstood: // a capital M
-		return fmt.Sprintf("write %s for months, or %s for minutes", days, meant)
-	case days != "":
-		return "write " + days
-	case isUnderstood:
-		return "write " + meant
-	}
-	return "write it as 250ms, 5s, 5m, 1h30m or 1d"
-}
-
-// respell returns a text such as "90 min" in the form that Parse accepts. It reports false if it does not understand the text.
-func respell(s string) (string, bool) {
-	text := strings.ToLower(strings.ReplaceAll(s, " ", ""))
-	var b strings.Builder
-	for text != "" {
-		n := Digits(text)
-		whole, rest := text[:n], text[n:]
-		fraction := ""
-		if strings.HasPrefix(rest, ".") {
-			f := Digits(rest[1:])
-			fraction, rest = rest[:f+1], rest[f+1:]
-		}
-		l := 0
-		for l < len(rest) && rest[l] >= 'a' && rest[l] <= 'z' {
-			l++
-		}
-		unit := spellings[rest[:l]]
-		if unit == "" && l == 0 && strings.HasSuffix(b.String(), "h") {
-			unit = "m" // 1h30 means 1h30m
-		}
-		part := exactLength(whole, fraction, unit)
-		if part == "" {
-			return "", false
-		}
-		b.WriteString(part)
-		text = rest[l:]
-	}
-	_, err := Parse(b.String())
-	return b.String(), err == nil
-}
-
-// exactLength formats one number and unit so that Parse accepts it. For example, 1.5h becomes 1h30m. It returns "" if that is impossible.
-func exactLength(whole, fraction, unit string) string {
-	factor := 1
-	if unit == "w" {
-		factor, unit = 7, "d"
-	}
-	i := unitIndex(unit)
-	if whole == "" || len(whole) > 12 || i < 0 {
-		return ""
-	}
-	if fraction == "" && factor == 1 {
-		return whole + unit
-	}
-	f, err := strconv.ParseFloat(whole+fraction, 64)
-	if err != nil || f*float64(factor) > float64(Max/units[i].size) {
-		return ""
-	}
-	return Format(task.Millis(math.Round(f * float64(factor) * float64(units[i].size))))
 }

@@ -1,6 +1,7 @@
 package duration
 
 import (
+	"strings"
 	"testing"
 
 	"lanjobs/task"
@@ -28,5 +29,11 @@ func TestShortTimesAreNotShownAsZero(t *testing.T) {
 		if got := Fine(s) + " " + Exact(s); got != want {
 			t.Errorf("%v: %s, want %s", s, got, want)
 		}
+	}
+}
+
+func TestAdviceNamesTheLimit(t *testing.T) {
+	if limit := Format(Max); !strings.Contains(Advice, limit) {
+		t.Errorf("%q lacks %s", Advice, limit)
 	}
 }
