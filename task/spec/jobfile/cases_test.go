@@ -62,8 +62,8 @@ func TestCasesOfOtherSchedulers(t *testing.T) {
 		{"signs of other crons", `schedule: {cron: "0 0 * * 5#3"}`, ""},
 		{"signs of other crons", `schedule: {cron: "0 0 * * 7"}`, ""},
 		{"signs of other crons", `schedule: {cron: "H H * * *"}`, "character H"},
-		{"signs of other crons", `schedule: {cron: "* */15 * * * *"}`, "has no seconds"},
-		{"signs of other crons", `schedule: {cron: "0 0 12 1 1 ? 2027"}`, "has no years"},
+		{"signs of other crons", `schedule: {cron: "* */15 * * * *"}`, "6 fields"},
+		{"signs of other crons", `schedule: {cron: "0 0 12 1 1 ? 2027"}`, "7 fields"},
 
 		{"time zones", `schedule: {every: 1h, timezone: Europe/Pariss}`, `did you mean "Europe/Paris"?`},
 		{"time zones", `schedule: {every: 1h, timezone: europe/berlin}`, "write Europe/Berlin"},
