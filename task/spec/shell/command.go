@@ -27,10 +27,9 @@ type Command struct {
 // expansion is a Command that is being expanded.
 type expansion struct {
 	*Command
-	values    []value
-	derived   map[string]string // the variables of Env that contain data, with marks
-	readAgain map[int]bool      // the marks that a script hands to another interpreter
-	out       Expanded
+	values  []value
+	derived map[string]string // the variables of Env that contain data, with marks
+	out     Expanded
 }
 
 // Expanded is the result of Command.Expand.
@@ -39,14 +38,12 @@ type Expanded struct {
 	Env  []task.KV // more variables for the task
 	// Split means that a shell makes several arguments of the item, because it is no file and stands outside quotes.
 	Split bool
-	// Literal means that the item is no file, and has quotes or variables that a shell does not get to read.
-	Literal bool
 }
 
 // Expand replaces each ${NAME} in the words, and a leading ~/. Data stays data: it is quoted for sh and cmd. For other interpreters,
 // Expand returns an error if a value could change the program around it.
 func (c *Command) Expand() (Expanded, error) {
-	x := &expansion{Command: c, derived: map[string]string{}, readAgain: map[int]bool{}}
+	x := &expansion{Command: c, derived: map[string]string{}}
 	x.derive()
 	words, atHome, err := x.markWords()
 	if err != nil {

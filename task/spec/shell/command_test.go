@@ -187,7 +187,7 @@ func TestEvalReadsTheQuotesOfAnItem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := runIn(t, t.TempDir(), out.Args); got != "[-crf][20][-vf][scale=1280: -2]" || out.Literal {
+		if got := runIn(t, t.TempDir(), out.Args); got != "[-crf][20][-vf][scale=1280: -2]" {
 			t.Errorf("%s: %s, %+v", script, got, out)
 		}
 	}

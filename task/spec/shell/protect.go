@@ -45,10 +45,6 @@ func (x *expansion) protectScript(text string) (_ string, err error) {
 				err = fmt.Errorf("the script of the shell cannot be read (%w), so %w", found.err, err)
 			}
 		}
-		isData := !at.command && !x.readAgain[n]
-		if !x.out.Literal && isData && wouldBeRead(v.text, at.quoting) && v.free() {
-			x.out.Literal = true
-		}
 		i := slices.Index(held, v.text)
 		if i < 0 {
 			i, held = len(held), append(held, v.text)
@@ -118,26 +114,10 @@ func quoted(variable string, q quoting) string {
 	return `"` + variable + `"`
 }
 
-var (
-	// substitution matches a variable or a command that sh replaces; quotation matches a word in quotes.
-	substitution = lazy.Regexp("\\$[A-Za-z_{(]|`.*`")
-	quotation    = lazy.Regexp(`".*"|(^|[\s=])'.*'`)
-	// setting matches what sets variables in a script of sh. Its groups are the name of an assignment or loop, the operands of read, and cd.
-	setting = lazy.Regexp(`(?:^|[\s;&|(])(?:(\w+)\+?=|for\s+(\w+)|read\s([^;&|<\n]*)|(cd|pushd)\b)`)
-)
+// setting matches what sets variables in a script of sh. Its groups are the name of an assignment or loop, the operands of read, and cd.
+var setting = lazy.Regexp(`(?:^|[\s;&|(])(?:(\w+)\+?=|for\s+(\w+)|read\s([^;&|<\n]*)|(cd|pushd)\b)`)
 
 type pattern = func() *regexp.Regexp
-
-// wouldBeRead reports whether a text has quotes or variables that would work if it were typed at this place.
-func wouldBeRead(text string, q quoting) bool {
-	switch q {
-	case bare:
-		return substitution().MatchString(text) || quotation().MatchString(text)
-	case double:
-		return substitution().MatchString(text)
-	}
-	return false
-}
 
 // setIn returns the names of the variables that a script may set. They are left to the shell: replacing the ${PWD} of
 // sh -c 'cd sub && echo ${PWD}' beforehand would insert the old value.

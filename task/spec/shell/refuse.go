@@ -27,7 +27,6 @@ func (x *expansion) check(words []string, c code, depth int) error {
 	}
 	for _, n := range marksIn(text) {
 		v, at := x.values[n], found.spots[n]
-		x.readAgain[n] = true
 		isQuoted := slices.Contains([]quoting{single, double, escaping, document, verbatim}, at.quoting) || c.interpreter == sed
 		alone := text == markOf(n)
 		special := c.specialInQuotes(text, at.quoting)
