@@ -4,9 +4,11 @@ package e2e
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -142,4 +144,34 @@ func TestProcHereUsesTheMachinesThatShareTheFolder(t *testing.T) {
 	if err != nil || len(made) != 12 || len(changes) != 12 {
 		t.Errorf("the folder must have 12 new files, and nothing else: %q, %v", changes, err)
 	}
+}
+
+// ownFolders are not compared, because no program may rely on what lanjobs keeps there.
+var ownFolders = []string{".lanjobs-sync", ".lanjobs-replaced"}
+
+// changesIn describes how the files in a folder differ from those that it had.
+func changesIn(dir string, had fstest.MapFS) (changes []string, err error) {
+	gone := maps.Clone(had)
+	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if d.IsDir() && slices.Contains(ownFolders, d.Name()) {
+			return fs.SkipDir
+		}
+		if d.IsDir() {
+			return nil
+		}
+		name := strings.TrimPrefix(path, dir+"/")
+		delete(gone, name)
+		data, err := os.ReadFile(path)
+		if before := had[name]; before == nil || string(before.Data) != string(data) {
+			changes = append(changes, fmt.Sprintf("writes %q: %q", name, data))
+		}
+		return err
+	})
+	for _, name := range slices.Sorted(maps.Keys(gone)) {
+		changes = append(changes, fmt.Sprintf("removes %q", name))
+	}
+	return changes, err
 }

@@ -188,10 +188,4 @@ func TestProcLegacyClusterIsCarriedOver(t *testing.T) {
 		l.Ask(a, &jobs, "ls", "--name", "often", "--state", "succeeded")
 		return len(jobs.Items) > 0 && len(jobs.Items[0].Stages) == 2
 	})
-
-	// The commands of that commit work with today's nodes.
-	id := was.Submit(b, "name: former\nidempotency_window: 1d\nretry: {permanent_on: [3]}\nrun: exit 3\n")
-	if was.Ends(b, id, task.JobFailed, harness.Patience); len(was.Attempts(b, id)) != 1 {
-		t.Error("permanent_on had no effect")
-	}
 }

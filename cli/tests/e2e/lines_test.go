@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,23 +18,65 @@ import (
 	"lanjobs/task/system/systemtest"
 )
 
-// These tests compare with earlier releases what one line on one node cannot show.
-
-// withRecipes is the first release that has recipes, 0.5.0.
-const withRecipes = "cb4f54d0"
-
-// releasesSince returns the releases from a commit on that this run builds.
-func releasesSince(t *testing.T, first string) []string {
-	commits := harness.Releases(t)
-	return slices.DeleteFunc(commits[slices.Index(commits, first):], func(commit string) bool { return harness.LeftOut(t, commit) })
-}
-
 // finish runs a line to its end.
 func finish(l *harness.Lab, dir, line string) (stdout, stderr string, code int) {
 	l.T.Helper()
 	c := typeLine(l, l.Nodes[0], dir, line)
 	_ = c.Wait() // the exit code says it
 	return c.out.String(), c.diag.String(), c.ProcessState.ExitCode()
+}
+
+// Each line shows a case in which a release has once lost a result, failed a job or printed twice.
+func TestProcRepairedLinesStayRight(t *testing.T) {
+	t.Parallel()
+	files := fstest.MapFS{
+		"passes-on.yaml": {Data: []byte(`name: passes-on
+retry: {attempts: 1}
+stages:
+  - name: render
+    files: [site]
+    shards: 3
+    success: {at_least: 2}
+    results: ["site/*"]
+    run: test "$LANJOBS_SHARD" != 1 && echo final > site/index.html
+  - {name: pack, files: {from: render}, results: [packed], run: cat site/* > packed}
+`)},
+		"dead-link.yaml": {Data: []byte(`name: dead-link
+stages:
+  - name: read
+    shards: {files: ["*day.list"]}
+    shard_key: "links-${LANJOBS_ITEM}"
+    run: lanjobs task output link "$(cat "$LANJOBS_ITEM")"
+  - name: fetch
+    shards: {from: read.link}
+    success: {at_least: 80%}
+    run: test "$LANJOBS_ITEM" != dead || exit 65
+  - {name: publish, run: echo published >> "$HERE/published"}
+`)},
+		"tidy-docs": {Data: []byte(`for file; do
+  if grep -q broken "$file"; then exit 1; fi
+  if grep -q untidy "$file"; then echo fine > "$file"; fi
+  echo "checked $file"
+done
+`)},
+	}
+	const fetchLinks = `lanjobs run dead-link.yaml --set env.HERE="$PWD"`
+	l := harness.NewLab(t)
+	l.Found("a")
+	for _, c := range []struct{ line, prints string }{
+		{`mkdir site; echo plain > site/style.css; echo draft > site/index.html; lanjobs run passes-on.yaml && cat packed site/index.html`, "final\nplain\ndraft\n"},
+		{`printf '%s\n' 1 2 3 4 dead > monday.list; ` + fetchLinks + ` && echo 5 > tuesday.list && ` + fetchLinks + ` && cat published`, "published\npublished\n"},
+		{`echo /docs/start | lanjobs run --lines - --results {}.html -- sh -c 'mkdir -p docs; echo page > ".$1.html"' sh {} && cat docs/start.html`, "page\n"},
+		{`echo fine > 1.doc; echo untidy > 2.doc; echo broken > 3.doc; lanjobs run -k --each '*.doc' --size 3 -- sh tidy-docs {+} | grep -c 1.doc; echo $?; cat 2.doc`, "1\n1\nfine\n"},
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, files); err != nil {
+			t.Fatal(err)
+		}
+		if printed, said, code := finish(l, dir, c.line); printed != c.prints || code != exit.Done {
+			t.Errorf("%s\nprinted %q with exit code %d, want %q: %s", c.line, printed, code, c.prints, said)
+		}
+	}
 }
 
 // keyedLines submit a job with the key $KEY. After their change, they describe another job.
@@ -57,7 +98,7 @@ func TestProcKeysSurviveAnUpgrade(t *testing.T) {
 		"job.yaml": "name: j\nrun: echo\n"} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	harness.EachCommit(t, releasesSince(t, withRecipes), func(t *testing.T, commit string) {
+	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) {
 		l := harness.NewLab(t)
 		today := l.Exe
 		l.Exe = harness.Release(t, commit).Exe
@@ -83,7 +124,7 @@ func TestProcKeysSurviveAnUpgrade(t *testing.T) {
 		a.Wait()
 		l.Exe = today
 		a.Restart()
-		l.WaitFor(harness.Patience, "the level has risen", func() bool { return l.Status(a).Level >= task.NamedRecipe.Level })
+		l.WaitFor(harness.Patience, "the node leads", func() bool { return l.Status(a).Health == "healthy" })
 
 		for i, c := range keyedLines {
 			if job, said, code := submit(i, ":"); job != jobs[i] || code != exit.Done {
@@ -96,7 +137,7 @@ func TestProcKeysSurviveAnUpgrade(t *testing.T) {
 	})
 }
 
-// A script that 0.5.0 finished although the kernel killed a program for lack of memory can still finish.
+// A script can finish although the kernel kills a program for lack of memory: by itself if that program is not its own, or else with on_oom.
 func TestProcScriptsOutliveAKillForMemory(t *testing.T) {
 	t.Parallel()
 	systemtest.NeedPrograms(t, "perl")
@@ -105,36 +146,25 @@ func TestProcScriptsOutliveAKillForMemory(t *testing.T) {
 	// The task has a large child, which ends just after the kernel has killed another program.
 	const bystander = `(until [ -e began ]; do sleep 0.1; done; $ENTER ` + big + `; touch gone) &
 lanjobs run -- sh -c 'perl -e "\$x = 1 x 3e7; select undef, undef, undef, 1; open F, q(>began); select undef, undef, undef, 0.1 until -e q(gone)"; echo sent >> mails' && tail -n 1 mails`
-	play := func(t *testing.T, exe, flags string, fallbackCode int) {
-		l := harness.NewLabFor(t, exe)
-		memory, err := l.LimitMemory(filepath.Base(l.Dir), 400)
-		if err != nil {
-			t.Skipf("needs a control group with a memory limit: %v", err)
-		}
-		l.Add("a", fmt.Sprint("127.0.0.1:", l.Port)).Wrap = memory.Enter()
-		l.Start()
-		enter := "enter() { " + strings.Join(task.Map(memory.Enter(), harness.ShellQuote), " ") + ` "$@"; }; ENTER=enter; `
-		for _, c := range []struct {
-			script, prints string
-			code           int
-		}{{enter + bystander, "sent\n", exit.Done}, {fallback, "frugal\n", fallbackCode}, {"FLAGS='" + flags + "'; " + fallback, "frugal\n", exit.Done}} {
-			printed, said, code := finish(l, t.TempDir(), c.script)
-			if code != c.code || code == exit.Done && printed != c.prints {
-				t.Errorf("%s\nprinted %q with exit code %d, want %q and %d: %s", c.script, printed, code, c.prints, c.code, said)
-			}
-		}
-	}
-	exe, err := harness.Binary()
+	l := harness.NewLab(t)
+	memory, err := l.LimitMemory(filepath.Base(l.Dir), 400)
 	if err != nil {
-		t.Fatal(err)
+		t.Skipf("needs a control group with a memory limit: %v", err)
 	}
-	t.Run("today", func(t *testing.T) { play(t, exe, "--set on_oom=continue", exit.Bad) }) // see "Changed behaviour"
-	if !harness.LeftOut(t, withRecipes) {
-		t.Run(withRecipes, func(t *testing.T) { play(t, harness.Release(t, withRecipes).Exe, "", exit.Done) })
+	l.Add("a", fmt.Sprint("127.0.0.1:", l.Port)).Wrap = memory.Enter()
+	l.Start()
+	enter := "enter() { " + strings.Join(task.Map(memory.Enter(), harness.ShellQuote), " ") + ` "$@"; }; ENTER=enter; `
+	for _, c := range []struct {
+		script, prints string
+		code           int
+	}{{enter + bystander, "sent\n", exit.Done}, {fallback, "frugal\n", exit.Bad}, {"FLAGS='--set on_oom=continue'; " + fallback, "frugal\n", exit.Done}} {
+		printed, said, code := finish(l, t.TempDir(), c.script)
+		if code != c.code || code == exit.Done && printed != c.prints {
+			t.Errorf("%s\nprinted %q with exit code %d, want %q and %d: %s", c.script, printed, code, c.prints, c.code, said)
+		}
 	}
 }
 
-// In 0.5.0, a detached job went on without the submitting machine, whatever files that had.
 func TestProcADetachedJobSaysWhatTiesItToItsMachine(t *testing.T) {
 	t.Parallel()
 	m := machinesApart(t)

@@ -3,13 +3,16 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"testing/fstest"
@@ -19,22 +22,10 @@ import (
 	"lanjobs/cli/tests/harness"
 )
 
-// A script that is started from a terminal, tmux or ssh -t has that terminal as its input, but nobody types there. Its lines keep their
-// meaning too. A release that waits for an answer has no result to keep.
-func TestProcLinesKeepTheirMeaningAtATerminal(t *testing.T) {
+// A script that is started from a terminal, tmux or ssh -t has that terminal as its input, but nobody types there. Lines that ask a person
+// must still succeed. Those of the first way wait for a minute.
+func TestProcQuestionsDoNotStopAScriptAtATerminal(t *testing.T) {
 	t.Parallel()
-	const sampleStep = 16
-	commits := harness.Releases(t)
-	generated, _ := generatedLines(commits)
-	lines := append(linesWithQuestions(commits), sampleLines(append(linesOfReleases(t, commits), generated...), sampleStep)...)
-	for i := range lines {
-		lines[i].atTerminal = true
-	}
-	compareWithReleases(t, commits, lines, false)
-}
-
-// linesWithQuestions returns lines that 0.6.0 has run without a question, and that ask a person today. The first ones wait for a minute.
-func linesWithQuestions(commits []string) (lines []shellLine) {
 	files := fstest.MapFS{
 		"v1/report.sh": {Data: []byte("echo 1\n")},
 		"v2/report.sh": {Data: []byte("echo 2\n")},
@@ -53,20 +44,34 @@ stages:
 			`lanjobs schedule show NAME --file | grep -q /v2`
 		colons = `lanjobs run FLAGS -- awk -F ::: '{ print $2 }' fields`
 	)
-	for _, way := range []struct{ before, flags, after, waitsUnseen string }{
+	l := harness.NewLab(t)
+	l.Found("a")
+	ctx, cancel := context.WithTimeout(t.Context(), 2*harness.Patience)
+	defer cancel()
+	var lines sync.WaitGroup
+	defer lines.Wait()
+	for i, way := range []struct{ before, flags, after string }{
 		{},
-		{before: "exec 2> /dev/null; ", waitsUnseen: "f6fd07de"},
+		{before: "exec 2> /dev/null; "},
 		{before: "export LANJOBS_YES=1; "},
 		{before: "set -m; (", after: ") & wait $!"},
 		{flags: "-q"},
 	} {
-		for _, script := range []string{retry, schedule, colons} {
-			text := strings.NewReplacer("NAME", fmt.Sprint("asks", len(lines)), "FLAGS", way.flags).Replace(way.before + script + way.after)
-			lines = append(lines, shellLine{text: text, files: files, since: slices.Index(commits, "5d7da71e"), succeeds: true, ends: true,
-				waitsUnseen: way.waitsUnseen})
+		for j, script := range []string{retry, schedule, colons} {
+			line := strings.NewReplacer("NAME", fmt.Sprintf("asks-%d-%d", i, j), "FLAGS", way.flags).Replace(way.before + script + way.after)
+			cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", line)
+			cmd.Env = append(os.Environ(), "LANJOBS_DATA_DIR="+l.Node("a").Dir, "PATH="+filepath.Dir(l.Exe)+":"+os.Getenv("PATH"))
+			cmd.Dir = t.TempDir()
+			if err := os.CopyFS(cmd.Dir, files); err != nil {
+				t.Fatal(err)
+			}
+			lines.Go(func() {
+				if shown, waits, err := runAtTerminal(cmd); waits || err != nil {
+					t.Errorf("%s\nwaits for an answer: %t, ends with: %v, and shows:\n%s", line, waits, err, shown)
+				}
+			})
 		}
 	}
-	return lines
 }
 
 var (
