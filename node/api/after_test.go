@@ -13,11 +13,6 @@ import (
 
 func TestScheduleAfterAnotherJob(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
-	}
 	submit := func(path, text string) (r apitype.SubmitReply) { c.ask("POST", path, text).ok(&r); return r }
 	first := submit("/v1/jobs", "name: import\nschedule: {cron: '0 3 * * *', timezone: Europe/Berlin}\nrun: x\n")
 	if r := submit("/v1/jobs?dry_run=1", "name: report\nschedule: {after: imprt}\nrun: x\n"); first.After != "" || !strings.Contains(r.Note, "the nearest name is import") {

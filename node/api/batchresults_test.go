@@ -14,11 +14,6 @@ import (
 
 func TestResultsOfABatchAppearItemByItem(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.NextItem.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	id := c.submit("name: hello\nshards: {items: [a, b, c], size: 3}\nresults: ['*']\nrun: lanjobs task next\n")
 	ref, fence := task.ShardRef{Job: id}, c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)
@@ -45,11 +40,6 @@ func TestResultsOfOneTaskCostInProportionToTheirNumber(t *testing.T) {
 	for _, failed := range []bool{false, true} {
 		systemtest.WantLinear(t, 250, func(count int) func() {
 			c := newCluster(t)
-			for _, n := range c.state.Nodes.Members() {
-				info := n.Info
-				info.Level = fsm.Level
-				c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-			}
 			id := c.submit("name: hello\nresults: ['*']\nretry: {attempts: 1}\nrun: x\n")
 			fence := c.grant("n3", id, 0, 0)[0]
 			c.confirm("n3", fence)

@@ -11,18 +11,8 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// registerAt gives all members a level.
-func (c *cluster) registerAt(level int) {
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
-}
-
 func TestACancelOfTasksSaysWhatHasBecomeOfEach(t *testing.T) {
 	c := newCluster(t)
-	c.registerAt(fsm.Level)
 	id := c.submit("{name: score, shards: 5, run: echo, retry: {attempts: 1}, results: [out/]}")
 	c.run("n3", id, 0, 0)
 	c.fail("n3", id, 0, 1, 9)
@@ -53,16 +43,6 @@ func TestACancelOfTasksSaysWhatHasBecomeOfEach(t *testing.T) {
 	}
 }
 
-func TestAnOlderMemberPreventsTheCancelOfTasks(t *testing.T) {
-	c := newCluster(t)
-	c.registerAt(task.CancellingTasks.Level - 1)
-	id := c.submit("{name: score, shards: 2, run: echo}")
-	c.ask("POST", "/v1/jobs/score/shards/cancel", `{"shards": [{"first": 0, "last": 0}]}`).problem(409, "conflict", "cancelling single tasks needs a newer lanjobs")
-	if j := c.jobAs("anna@nas", "DELETE", "/v1/jobs/"+string(id)+"?automatic=1"); j.State != task.JobCancelled {
-		t.Errorf("an automatic cancel leaves the job %s", j.State)
-	}
-}
-
 func TestACancelNamesTheOwnerAndTheJobsThatGoOn(t *testing.T) {
 	c := newCluster(t)
 	first := c.submitAs("anna@nas", "/v1/jobs", hello)
@@ -83,7 +63,6 @@ func TestACancelNamesTheOwnerAndTheJobsThatGoOn(t *testing.T) {
 
 func TestAJobNamesTheMachineThatIsAwayWithItsFiles(t *testing.T) {
 	c := newCluster(t)
-	c.registerAt(fsm.Level)
 	id := c.submit("{name: train, run: echo, results: [model]}")
 	fence := c.grant("n3", id, 0, 0)[0]
 	ended := task.Report{Job: id, Fence: fence, Outcome: task.Outcome{End: task.EndCancelled}, FilesFollow: true}
@@ -95,7 +74,6 @@ func TestAJobNamesTheMachineThatIsAwayWithItsFiles(t *testing.T) {
 
 func TestAFailedExecIsNotOfferedForARetry(t *testing.T) {
 	c := newCluster(t)
-	c.registerAt(fsm.Level)
 	target := c.grant("n3", c.submit("{name: solve, run: echo}"), 0, 0)[0]
 	spec, _ := json.Marshal(task.NewExec(target, []string{"false"}))
 	id := c.nextID()

@@ -11,11 +11,6 @@ import (
 
 func TestCheckpointIsSentWholeOrRefused(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.Checkpointing.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	const path = "/v1/jobs/hello/checkpoints/main/0"
 	id := c.submit("name: hello\ncheckpoint_files: ['*']\nrun: x\n")
 	fence := c.grant("n3", id, 0, 0)[0]

@@ -13,16 +13,6 @@ import (
 	"lanjobs/task/spec/jobfile"
 )
 
-func clusterThatSeesDrops(t *testing.T) *cluster {
-	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.DroppedResults.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
-	return c
-}
-
 // drop lets the first shard of a stage succeed, with something that it has made in vain.
 func (c *cluster) drop(job task.JobID, stage int, d task.Dropped) {
 	fence := c.grant("n3", job, stage, 0)[0]
@@ -31,7 +21,7 @@ func (c *cluster) drop(job task.JobID, stage int, d task.Dropped) {
 }
 
 func TestJobHasOneWarningAboutFilesThatItDoesNotMeanToDrop(t *testing.T) {
-	c := clusterThatSeesDrops(t)
+	c := newCluster(t)
 	id := c.submit("name: work\nstages: [{name: a, run: x, results: []}, {name: b, run: x}, {name: c, run: x}]\n")
 	for stage := range 3 {
 		c.drop(id, stage, task.Dropped{File: fmt.Sprintf("file%d.tgz", stage)})
@@ -49,11 +39,6 @@ func TestJobHasOneWarningAboutFilesThatItDoesNotMeanToDrop(t *testing.T) {
 
 func TestFilesThatMayBeLostAreADoubtAndNoWarning(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.ReportedWarnings.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	id := c.submit("name: work\nrun: x\n")
 	fence := c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)
@@ -67,11 +52,6 @@ func TestFilesThatMayBeLostAreADoubtAndNoWarning(t *testing.T) {
 
 func TestJobShowsReportedWarningsOfAnyKind(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.ReportedWarnings.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	id := c.submit("name: work\nrun: x\n")
 	fence := c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)
@@ -87,7 +67,7 @@ func TestJobShowsReportedWarningsOfAnyKind(t *testing.T) {
 
 func TestScheduleShowsWhatItsLastRunHasDropped(t *testing.T) {
 	const file = "name: backup\nschedule: {every: 24h, timezone: UTC}\nrun: x\n"
-	c := clusterThatSeesDrops(t)
+	c := newCluster(t)
 	runs := 0
 	run := func(dropped string) {
 		runs++
@@ -116,7 +96,7 @@ func TestScheduleShowsWhatItsLastRunHasDropped(t *testing.T) {
 }
 
 func TestSuccessNamesTheAlertThatItLeavesOpen(t *testing.T) {
-	c := clusterThatSeesDrops(t)
+	c := newCluster(t)
 	submit := func(text string) task.JobID {
 		spec, _ := jobfile.Load("job.yaml", []byte("name: work\nretry: {attempts: 1}\n"+text), jobfile.Options{})
 		spec.Home.Project = "shop"

@@ -174,7 +174,7 @@ func (c *cluster) lead(d time.Duration) {
 // machine adds a node from which the leader heard a second ago. A label "os=…" sets its operating system.
 func (c *cluster) machine(id task.NodeID, name string, slots int, labels ...string) {
 	c.t.Helper()
-	info := task.NodeInfo{ID: id, Name: name, OS: "linux", Arch: "amd64", CPUs: slots, Slots: slots, Version: "1.4.0", Voter: true}
+	info := task.NodeInfo{ID: id, Name: name, OS: "linux", Arch: "amd64", CPUs: slots, Slots: slots, Version: "1.4.0", Level: fsm.Level, Voter: true}
 	for _, l := range labels {
 		k, v, _ := strings.Cut(l, "=")
 		if k == "os" {

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -340,21 +339,6 @@ func TestOnlyListedHeadersAreForwarded(t *testing.T) {
 		data, _ := json.Marshal(got)
 		t.Errorf("forwarded %s", data)
 	}
-}
-
-// The member that is asked has just started, or only works, so its own ledger knows no machine.
-func TestOldLeadersRefusalOfANewKeyNamesTheMachine(t *testing.T) {
-	f := newCluster(t)
-	f.standing, f.state = view.Standing{Leader: "n1"}, fsm.New()
-	f.forward = func(_ context.Context, r *transport.APIRequest) (*transport.APIReply, error) {
-		if r.HTTPMethod == http.MethodPost {
-			return &transport.APIReply{Status: 400, Body: []byte(`{"type":"invalid","detail":"unknown key"}`)}, nil
-		}
-		status, err := json.Marshal(apitype.ClusterView{Level: task.FirstLevel, HeldBackBy: []string{apitype.HeldBack("mini", "old")},
-			Nodes: []apitype.NodeView{{Name: "mini", Version: "old"}, {Name: "nas", Version: "new"}}})
-		return &transport.APIReply{Status: 200, Body: status}, err
-	}
-	f.ask("POST", "/v1/jobs", "name: a\nschedule: {every: 1d, missed: all, missed_max: 5}\nrun: echo\n").problem(409, "conflict", "but mini runs old.")
 }
 
 func TestCutOffMachineGetsTheAdviceAboutItsVPN(t *testing.T) {

@@ -23,17 +23,6 @@ import (
 	"lanjobs/transport"
 )
 
-// newestCluster returns a cluster that has every feature.
-func newestCluster(t *testing.T) *cluster {
-	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
-	return c
-}
-
 // deliver lets a shard succeed with some results.
 func (c *cluster) deliver(job task.JobID, stage, shard int, files ...task.File) {
 	c.t.Helper()
@@ -92,7 +81,7 @@ func wantRows(t *testing.T, got []string, want ...string) {
 }
 
 func TestItemsOfDividedBatchesAreInTheOrderOfTheList(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: hello\nshards: {items: [a, b, c, d, e, f], size: 3}\nretry: {attempts: 1}\nrun: lanjobs task next\n")
 	takeTwo := func(shard int) task.Fence {
 		ref, fence := task.ShardRef{Job: id, Shard: shard}, c.grant("n3", id, 0, shard)[0]
@@ -113,7 +102,7 @@ func TestItemsOfDividedBatchesAreInTheOrderOfTheList(t *testing.T) {
 }
 
 func TestARangeHasARowForEachShard(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	spec := c.state.Jobs.Get(c.submit("name: plain\nshards: 3\nrun: echo\n")).Spec.Spec
 	spec.Name, spec.Stages = "hello", slices.Clone(spec.Stages)
 	spec.Stages[0].Range = &task.RangeSpec{Start: 10, End: 31, Size: 10}
@@ -123,7 +112,7 @@ func TestARangeHasARowForEachShard(t *testing.T) {
 }
 
 func TestResultsOfABatchGoToTheItemThatTheyAreNamedAfter(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.printsItsName()
 	id := c.submit("name: hello\nshards: {items: [in/a.wav, in/a.1.wav, x/b.wav, y/b.wav], size: 4}\nresults: ['*']\ncommand: [echo, '${LANJOBS_ITEMS}']\n")
 	c.deliver(id, 0, 0, fileOf("a.1.txt", 1), fileOf("a.wav.txt", 2), fileOf("b.txt", 3))
@@ -131,7 +120,7 @@ func TestResultsOfABatchGoToTheItemThatTheyAreNamedAfter(t *testing.T) {
 }
 
 func TestTableHasTheAnswerOrTheError(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: hello\nshards: {items: [a, b, c, d, e, f]}\nretry: {attempts: 1}\nrun: echo\n")
 	c.run("n3", id, 0, 0, 1, 2)
 	c.fail("n3", id, 0, 3, 1)
@@ -154,7 +143,7 @@ func TestTableHasTheAnswerOrTheError(t *testing.T) {
 }
 
 func TestAnswersBecomeColumns(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: hello\nshards: {items: [a, b, c]}\nrun: echo\n")
 	fence := c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)
@@ -172,7 +161,7 @@ func TestAnswersBecomeColumns(t *testing.T) {
 }
 
 func TestRowsSayThatTheirMachineIsOff(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: hello\nshards: 2\nretry: {attempts: 1}\nrun: echo\n")
 	c.run("n3", id, 0, 0)
 	c.fail("n3", id, 0, 1, 1)
@@ -187,7 +176,7 @@ func TestRowsSayThatTheirMachineIsOff(t *testing.T) {
 }
 
 func TestColumnsOfTheUserKeepTheirNames(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	spec := c.state.Jobs.Get(c.submit("name: plain\nshards: {items: ['Ohio,007']}\nrun: echo\n")).Spec.Spec
 	spec.Name, spec.Stages = "hello", slices.Clone(spec.Stages)
 	spec.Stages[0].Columns = []string{"state", "lanjobs_state"}
@@ -197,7 +186,7 @@ func TestColumnsOfTheUserKeepTheirNames(t *testing.T) {
 
 func TestPagesOfTheTableShowEachItemOnce(t *testing.T) {
 	const items = 60
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.submit(fmt.Sprintf("name: hello\nshards: %d\nrun: echo\n", items))
 	visit, row := c.browser(), regexp.MustCompile(`>task (\d+)</a></td>`)
 	walk := func(path, button string) (seen []string) {
@@ -230,7 +219,7 @@ func (f transportFunc) RoundTrip(r *http.Request) (*http.Response, error) { retu
 func TestCSVHasEveryRowOrBreaksTheConnection(t *testing.T) {
 	tier.Medium(t)
 	const items = 5001 // more than one request lists
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.printsItsName()
 	c.run("n3", c.submit(fmt.Sprintf("name: hello\nshards: %d\nrun: echo\n", items)), 0, items-1)
 	if rows := c.csvOf("hello", "shard", "last_line"); len(rows) != items || rows[items-1] != "main/5000|x1 stdout;" {
@@ -257,7 +246,7 @@ func TestCSVHasEveryRowOrBreaksTheConnection(t *testing.T) {
 }
 
 func TestSpaceSavedCountsOnlyFinishedVideos(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.printsItsName()
 	library, diags := recipe.NewLibrary("Videos", map[string]string{}, nil)
 	if library == nil {
@@ -276,7 +265,7 @@ func TestSpaceSavedCountsOnlyFinishedVideos(t *testing.T) {
 }
 
 func TestOnlyAFinishedJobCanBeDeletedOnItsPage(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.printsItsName()
 	id := c.submit("name: hello\nresults: ['*']\nrun: echo\n")
 	visit, path := c.browser(), "/jobs/"+string(id)+"/delete"

@@ -42,14 +42,9 @@ func TestLeasesOfAllMachinesComeInPagesOfWholeMachines(t *testing.T) {
 
 func TestLeasesBeyondTheSlotsAreQueued(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.Ahead.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 2})
-	}
 	job := c.submit("name: short\nshards: 9\nrun: 'true'\n")
-	fences := c.do(0, &fsm.Grant{Node: "n3", Incarnation: 2, Job: job, Shards: []int{0, 1, 2, 3}, Ahead: true})[0].Fences
-	c.do(0, &fsm.Renew{Node: "n3", Incarnation: 2, Fences: fences[2:3]})
+	fences := c.do(0, &fsm.Grant{Node: "n3", Incarnation: 1, Job: job, Shards: []int{0, 1, 2, 3}, Ahead: true})[0].Fences
+	c.do(0, &fsm.Renew{Node: "n3", Incarnation: 1, Fences: fences[2:3]})
 	got := task.Map(c.leases("/v1/leases").Items, func(l apitype.LeaseView) string { return fmt.Sprint(l.Shard, l.Queued) })
 	if want := []string{"0 false", "1 true", "2 false", "3 true"}; !slices.Equal(got, want) {
 		t.Errorf("with two slots: %q", got)

@@ -27,11 +27,6 @@ type measuring struct {
 
 func newMeasuring(t *testing.T) *measuring {
 	m := &measuring{cluster: newCluster(t), asked: map[task.NodeID]int{}, hangs: map[task.NodeID]bool{}}
-	for _, n := range m.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		m.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	m.job = m.submit("name: solve\nshards: 9\ntimeout: 1m\nresources: {memory: 20Mi}\nrun: ./solve\n")
 	for i, node := range []task.NodeID{"n1", "n2", "n3", "n4"} {
 		m.confirm(node, m.grant(node, m.job, 0, 2*i, 2*i+1)...)

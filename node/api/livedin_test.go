@@ -32,11 +32,6 @@ const (
 func livedIn(t testing.TB, runs int) *cluster {
 	c := newCluster(t)
 	c.wall = noon.Add(-time.Duration(runs)*sensorEvery - time.Minute)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	c.letIn()
 	c.logNode(func(_ nodeID, r *transport.LogRequest) (transport.LogReply, error) {
 		return pieceOf("reading the input\nwrote 12 MB\n", r), nil

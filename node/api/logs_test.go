@@ -20,7 +20,11 @@ func (c *cluster) logNode(answer func(to nodeID, r *transport.LogRequest) (trans
 	c.call = func(_ context.Context, to nodeID, method transport.Method, request, reply any) error {
 		if many, is := request.(*transport.LogsRequest); is {
 			return c.readMany(to, many, reply.(*transport.LogsReply), answer)
-		} else if method != transport.MethodReadLog {
+		}
+		if method == transport.MethodStorage { // the page of a machine asks for it
+			return nil
+		}
+		if method != transport.MethodReadLog {
 			c.t.Errorf("%s was called", method)
 		}
 		q := request.(*transport.LogRequest)

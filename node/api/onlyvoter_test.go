@@ -12,14 +12,9 @@ import (
 	"lanjobs/transport"
 )
 
-// upgradedCluster returns a cluster whose machines have today's level and answer pings.
-func upgradedCluster(t *testing.T) *cluster {
+// answeringCluster returns a cluster whose machines answer pings.
+func answeringCluster(t *testing.T) *cluster {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 2})
-	}
 	c.call = func(context.Context, task.NodeID, transport.Method, any, any) error { return nil }
 	return c
 }
@@ -32,13 +27,12 @@ func TestOnlyVoteIsRefusedToAMachineThatCannotLead(t *testing.T) {
 		"is drained":      func(c *cluster) { c.do(0, &fsm.SetNode{Node: "n3", Action: fsm.NodeDrain}) },
 		"lacks 900":       func(c *cluster) { c.members[nas].Behind = 900 },
 		"no incoming":     func(c *cluster) { c.members[nas].Incoming = apitype.IncomingBlocked },
-		"drawer runs":     func(c *cluster) { c.machine("n5", "drawer", 1) },
 		"--worker": func(c *cluster) {
 			c.do(0, &fsm.RegisterNode{Info: task.NodeInfo{ID: "n3", Name: "nas", Slots: 1, Level: fsm.Level}, Incarnation: 3})
 		},
 	} {
 		t.Run(fault, func(t *testing.T) {
-			c := upgradedCluster(t)
+			c := answeringCluster(t)
 			cause(c)
 			p := c.ask("POST", "/v1/nodes/nas/role", `{"role":"only"}`).problem(409, "conflict", "")
 			if !strings.Contains(p.Detail+p.Hint, fault) || c.state.Cluster.OnlyVoter != "" {
@@ -49,7 +43,7 @@ func TestOnlyVoteIsRefusedToAMachineThatCannotLead(t *testing.T) {
 }
 
 func TestStatusOfAClusterWithAChosenVoter(t *testing.T) {
-	c := upgradedCluster(t)
+	c := answeringCluster(t)
 	var n apitype.NodeView
 	c.ask("POST", "/v1/nodes/mini-1/role", `{"role":"only"}`).ok(&n)
 	if !n.OnlyVoter || n.Seat != "promoted" {
@@ -72,7 +66,7 @@ func TestStatusOfAClusterWithAChosenVoter(t *testing.T) {
 }
 
 func TestChosenVoterIsDemotedOnlyIfASuccessorExists(t *testing.T) {
-	c := upgradedCluster(t)
+	c := answeringCluster(t)
 	c.do(0, &fsm.SetNode{Node: "n1", Action: fsm.NodeOnly}, &fsm.SetOnline{Node: "n2"}, &fsm.SetOnline{Node: "n3"}, &fsm.SetOnline{Node: "n4"})
 	c.ask("POST", "/v1/nodes/mini-1/role", `{"role":"worker"}`).problem(409, "conflict", "no other machine can take it")
 	c.do(0, &fsm.SetOnline{Node: "n3", Online: true})

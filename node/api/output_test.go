@@ -72,11 +72,6 @@ func TestOutputOfAFailedJobMustBeAskedFor(t *testing.T) {
 // An attempt finishes the item a and fails at b. So the stage gets a new shard for a, and another for the rest.
 func TestOutputOfBatchesIsInTheOrderOfTheItems(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.NextItem.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	id := c.submit("name: hello\nshards: {items: [a, b, c, d], size: 3}\nretry: {jitter: 0%, initial: 0}\nrun: lanjobs task next\n")
 	c.printsItsName()
 	attempt := func(shard, exitCode int, positions ...int64) {

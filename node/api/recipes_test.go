@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"lanjobs/fsm"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -25,17 +24,6 @@ files: [report.py]
 run: x
 `
 
-// currentCluster returns a cluster whose members have the level of this version.
-func currentCluster(t *testing.T) *cluster {
-	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
-	}
-	return c
-}
-
 // value is a text field of a form.
 func value(name, text string) field { return field{name, "", text} }
 
@@ -52,7 +40,7 @@ func sentFilesOf(spec *task.Spec) string {
 }
 
 func TestRecipesAreListedWithTheirParameters(t *testing.T) {
-	c := currentCluster(t)
+	c := newCluster(t)
 	var list apitype.List[apitype.RecipeView]
 	c.ask("GET", "/v1/recipes", "").ok(&list)
 	if got := task.Map(list.Items, func(r apitype.RecipeView) string { return r.Name }); len(got) == 0 || !slices.Equal(got, recipe.Names()) {
@@ -70,7 +58,7 @@ func TestRecipesAreListedWithTheirParameters(t *testing.T) {
 }
 
 func TestAnEarlierJobRunsAgainWithOtherValues(t *testing.T) {
-	c := currentCluster(t)
+	c := newCluster(t)
 	c.withStore(1 << 30)
 	id, first := c.postValues(field{"job", "job.yaml", report}, field{"file", "report.py", "own"}, field{"param.data", "a.csv", "a"}, value("param.month", "02"),
 		field{"param.more", "in/x", "x"}, field{"param.more", "in/.DS_Store", ""})
@@ -94,7 +82,7 @@ func TestAnEarlierJobRunsAgainWithOtherValues(t *testing.T) {
 }
 
 func TestAnEarlierJobNeedsItsStoredFiles(t *testing.T) {
-	c := currentCluster(t)
+	c := newCluster(t)
 	c.withStore(1 << 30)
 	large := strings.Repeat("m", task.MaxFilesBytes+1)
 	id, _ := c.postValues(field{"job", "job.yaml", report}, field{"file", "report.py", ""}, field{"param.data", "a.csv", large})
@@ -112,7 +100,7 @@ func TestWrongValuesAreRefusedByTheirFields(t *testing.T) {
 	if err := os.WriteFile(own, []byte("private\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := currentCluster(t)
+	c := newCluster(t)
 	stored := c.withStore(1 << 30)
 	data := field{"param.data", "a.csv", strings.Repeat("m", task.MaxFilesBytes+1)}
 	for words, fields := range map[string][]field{
@@ -136,7 +124,7 @@ func TestWrongValuesAreRefusedByTheirFields(t *testing.T) {
 }
 
 func TestValuesInJSON(t *testing.T) {
-	l := currentCluster(t)
+	l := newCluster(t)
 	f := follower(t, l)
 	const job = `{"name": "j", "run": "x", "params": {"n": {"type": "number"}, "on": {"type": "boolean"}}}`
 	for _, file := range []string{job, `"name: j\nrun: x\nparams: {n: {type: number}, on: {type: boolean}}"`} {
@@ -154,22 +142,8 @@ func TestValuesInJSON(t *testing.T) {
 	f.ask("POST", "/v1/jobs", `{"from": "none"}`).problem(404, "not_found", "none")
 }
 
-func TestRecipeRunsWithoutItsHintsAtLevel6(t *testing.T) {
-	c := newCluster(t)
-	for _, level := range []int{6, 7} {
-		for _, n := range c.state.Nodes.Members() {
-			info := n.Info
-			info.Level = level
-			c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
-		}
-		if _, spec := c.postValues(value("recipe", "film"), field{"param.input", "a.mkv", "x"}); spec.Newest().Level != level {
-			t.Errorf("at level %d the job needs %+v", level, spec.Newest())
-		}
-	}
-}
-
 func TestRecipeVideoTakesAPostedFolder(t *testing.T) {
-	c := currentCluster(t)
+	c := newCluster(t)
 	c.withStore(1 << 30)
 	const hour = "\x1a\x45\xdf\xa3\x44\x89\x88\x41\x4b\x77\x40" // the header of an MKV file
 	photo := field{"param.input", "V/a.jpg", "p"}
@@ -181,7 +155,7 @@ func TestRecipeVideoTakesAPostedFolder(t *testing.T) {
 }
 
 func TestAnEarlierJobWithAKeyDoesNotRunAgain(t *testing.T) {
-	c := currentCluster(t)
+	c := newCluster(t)
 	c.withStore(1 << 30)
 	first, _ := c.postValues(jobField("idempotency_key: november\n"))
 	if again, _ := c.postValues(value("from", string(first))); again != first {

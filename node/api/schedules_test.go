@@ -24,14 +24,9 @@ func scheduled(t *testing.T, more ...string) *cluster {
 	return c
 }
 
-// scheduledAtLevel is a cluster with one schedule, whose machines know all features.
-func scheduledAtLevel(t *testing.T, text string) *cluster {
+// withSchedule returns a cluster with one schedule.
+func withSchedule(t *testing.T, text string) *cluster {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: n.Incarnation + 1})
-	}
 	c.ask("POST", "/v1/jobs", text).ok(nil)
 	return c
 }
@@ -202,7 +197,7 @@ func TestTriggerSaysWhatItReplaces(t *testing.T) {
 }
 
 func TestTriggeredRunRecordsThatItHasOtherValues(t *testing.T) {
-	c := scheduledAtLevel(t, "name: report\nschedule: {every: 24h, overlap: allow}\nparams: {month: {default: may}, token: {default: old}}\nrun: date\n")
+	c := withSchedule(t, "name: report\nschedule: {every: 24h, overlap: allow}\nparams: {month: {default: may}, token: {default: old}}\nrun: date\n")
 	for values, want := range map[string]bool{`{"month":"june"}`: true, `{"month":"may"}`: false, `{"token":"new"}`: false, `{}`: false} {
 		var run apitype.SubmitReply
 		c.ask("POST", "/v1/schedules/report/trigger", `{"params":`+values+`}`).ok(&run)
@@ -213,7 +208,7 @@ func TestTriggeredRunRecordsThatItHasOtherValues(t *testing.T) {
 }
 
 func TestRetryThatWaitsIsExplained(t *testing.T) {
-	c := scheduledAtLevel(t, "name: report\nschedule: {every: 24h}\ndeadline: 1h\nrun: date\n")
+	c := withSchedule(t, "name: report\nschedule: {every: 24h}\ndeadline: 1h\nrun: date\n")
 	var first apitype.SubmitReply
 	c.ask("POST", "/v1/schedules/report/trigger", "").ok(&first)
 	c.do(0, &fsm.CancelJob{Job: first.ID})

@@ -13,7 +13,7 @@ import (
 const composed, decomposed = "\ubc31", "\u1107\u1162\u11a8"
 
 func TestNameIsStoredAndFoundInOneSpelling(t *testing.T) {
-	c := scheduledAtLevel(t, "name: "+decomposed+"\nschedule: {every: 1h}\nrun: echo\n")
+	c := withSchedule(t, "name: "+decomposed+"\nschedule: {every: 1h}\nrun: echo\n")
 	if c.state.Schedules.Get(composed) == nil {
 		t.Fatal("the schedule is not stored in the composed spelling")
 	}

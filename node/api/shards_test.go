@@ -10,7 +10,7 @@ import (
 )
 
 func TestTasksAreFoundByTheirItem(t *testing.T) {
-	c := newestCluster(t)
+	c := newCluster(t)
 	c.submit(`name: ocr
 stages:
   - {name: scan, shards: {items: [x/a.png, a.png, x/b.png, y/b.png, x/ab.png]}, run: scan}

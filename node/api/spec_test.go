@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/transport"
@@ -55,11 +54,6 @@ func TestALongListIsCopiedOnlyIfItIsNotCanonical(t *testing.T) {
 // Programs that were written for the label must find it, although the ledger stores a field.
 func TestAReaderIsShownAsALabel(t *testing.T) {
 	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = fsm.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
 	spec, _ := jobfile.Load("job.yaml", []byte("name: dump\nidempotency_key: once\nrun: echo\n"), jobfile.Options{})
 	post := func() *answer {
 		body, _ := spec.CanonicalJSON()

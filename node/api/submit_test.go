@@ -170,7 +170,6 @@ func TestDryRunStoresNothing(t *testing.T) {
 
 func TestSubmitNamesTheSchedulesThatItsNameConcerns(t *testing.T) {
 	c := newCluster(t)
-	c.registerAt(fsm.Level)
 	for _, file := range []string{
 		"name: hello\nschedule: {every: 1h}\nrun: x\n",
 		"name: upload\nschedule: {after: hello}\nrun: x\n",
@@ -258,11 +257,12 @@ func TestARepeatedSubmitIsOneJob(t *testing.T) {
 
 func TestSubmitReportsLedgerRefusal(t *testing.T) {
 	c := newCluster(t)
-	// Each job is valid, but together they reach the cluster's limit on shards.
-	for range 10 {
-		c.submit("name: big\nshards: 1000000\nrun: echo\n")
+	// Each job is valid, but together they fill the ledger.
+	const big = "name: big\nshards: 1000000\nrun: echo\n"
+	for range 7 {
+		c.submit(big)
 	}
-	c.ask("POST", "/v1/jobs", hello).problem(413, "too_large", "shards together")
+	c.ask("POST", "/v1/jobs", big).problem(413, "too_large", "ledger is full")
 }
 
 // The server refuses a one-time schedule whose time has passed, but accepts a retry shortly after that time.

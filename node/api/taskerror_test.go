@@ -13,17 +13,6 @@ import (
 
 const longestBackoff = time.Minute
 
-// countingCluster returns the usual test cluster, at the level from which the ledger counts the failures of each machine.
-func countingCluster(t *testing.T) *cluster {
-	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = task.MachineFailures.Level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
-	return c
-}
-
 func (c *cluster) details(id task.JobID) (v apitype.JobView) {
 	c.t.Helper()
 	c.get("/v1/jobs/" + string(id)).ok(&v)
@@ -31,7 +20,7 @@ func (c *cluster) details(id task.JobID) (v apitype.JobView) {
 }
 
 func TestJobShowsItsGravestError(t *testing.T) {
-	c := countingCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: score\nshards: 3\nretry: {attempts: 2}\nrun: ./x\n")
 	want := func(attempt, state string, machines ...string) {
 		t.Helper()
@@ -67,7 +56,7 @@ func TestJobShowsItsGravestError(t *testing.T) {
 }
 
 func TestFaultOfAMachineLeadsToItsOutput(t *testing.T) {
-	c := countingCluster(t)
+	c := newCluster(t)
 	id := c.submit("name: score\nshards: 3\nrun: ./x\n")
 	c.run("n1", id, 0, 0)
 	c.fail("n3", id, 0, 1, 1)

@@ -74,7 +74,6 @@ func TestNoTimeoutIsSuggestedThatARunningTaskHasExceeded(t *testing.T) {
 
 func TestTimedOutTasksAreNamedBesideACancelledOne(t *testing.T) {
 	c := newCluster(t)
-	c.registerAt(fsm.Level)
 	id := c.submit("name: naps\nshards: 3\nrun: nap\n")
 	fence := c.grant("n1", id, 0, 1)[0]
 	c.confirm("n1", fence)

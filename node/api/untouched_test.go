@@ -10,7 +10,7 @@ import (
 )
 
 func TestResultsTellAnUntouchedInputFromAMadeFile(t *testing.T) {
-	c := clusterThatSeesDrops(t)
+	c := newCluster(t)
 	id := c.submit("name: work\nrun: x\nresults: ['*']\n")
 	fence := c.grant("n3", id, 0, 0)[0]
 	c.confirm("n3", fence)

@@ -13,20 +13,9 @@ import (
 	"lanjobs/transport"
 )
 
-// clusterAt returns a cluster whose members all have a level.
-func clusterAt(t *testing.T, level int) *cluster {
-	c := newCluster(t)
-	for _, n := range c.state.Nodes.Members() {
-		info := n.Info
-		info.Level = level
-		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
-	}
-	return c
-}
-
 // The spec that the API returns can be corrected and sent back.
 func TestRetryWithACorrectedSpec(t *testing.T) {
-	c := clusterAt(t, fsm.Level)
+	c := newCluster(t)
 	c.submit("name: score\nshards: 2\nretry: {attempts: 1}\nrun: echo wrong\n")
 	c.run("n3", "j7k3q9", 0, 0)
 	c.fail("n3", "j7k3q9", 0, 1, 9)
@@ -48,7 +37,7 @@ func TestRetryWithACorrectedSpec(t *testing.T) {
 }
 
 func TestAnUpdateNamesTheRevisionThatItHasRead(t *testing.T) {
-	c := clusterAt(t, fsm.Level)
+	c := newCluster(t)
 	c.submit("name: score\nrun: echo wrong\n")
 	var read apitype.JobView
 	var stored json.RawMessage
@@ -70,7 +59,7 @@ func (c *cluster) succeedWith(job task.JobID, digit string) {
 }
 
 func TestAnAnswerHoldsForTheResultOfItsQuestion(t *testing.T) {
-	c := clusterAt(t, fsm.Level)
+	c := newCluster(t)
 	job := c.submit("name: scan\nresults: [page]\nrun: scan\n")
 	c.succeedWith(job, "1")
 	var preview apitype.RetryPreview
@@ -108,7 +97,7 @@ func (p *promisingFiles) Locate(ctx context.Context, q transport.HaveRequest) (m
 
 func TestARetryReservesNoRoomForPreviousResults(t *testing.T) {
 	for body, want := range map[string]int{`{"all":true}`: 0, `{}`: 1} {
-		c := clusterAt(t, fsm.Level)
+		c := newCluster(t)
 		files := &promisingFiles{Files: lonelyFiles(t)}
 		c.rebuild(func(cfg *Config) { cfg.Files = files })
 		job := c.submit("name: scan\nshards: 2\nresults: [page*]\nretry: {attempts: 1}\nrun: scan\n")
@@ -121,18 +110,8 @@ func TestARetryReservesNoRoomForPreviousResults(t *testing.T) {
 	}
 }
 
-func TestAPreviewPromisesNothingThatAnOlderMemberLacks(t *testing.T) {
-	c := clusterAt(t, task.PreviousResults.Level-1)
-	c.succeedWith(c.submit("name: scan\nresults: [page]\nrun: scan\n"), "1")
-	var preview apitype.RetryPreview
-	c.ask("POST", "/v1/jobs/scan/retry/preview", `{"all":true}`).ok(&preview)
-	if preview.KeepsPrevious || preview.Seen != 0 {
-		t.Errorf("the preview is %+v, want neither keeps_previous nor seen", preview)
-	}
-}
-
 func TestAnUpdateKeepsAJobWithItsUnfinishedRun(t *testing.T) {
-	c := clusterAt(t, fsm.Level)
+	c := newCluster(t)
 	stage := task.StageSpec{Name: "main", Shards: 1, When: task.WhenSuccess, Command: task.LauncherCommand, Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}
 	stage.Resources.NoSlot = true
 	run := c.submitSpec(&task.Spec{Name: "run", Queue: task.DefaultQueue, Retain: task.Day, Stages: []task.StageSpec{stage}})

@@ -56,7 +56,7 @@ func sleepingMini(t *testing.T, r task.WakeReport) *cluster {
 	c := newCluster(t)
 	for _, n := range c.state.Nodes.All() {
 		info := n.Info
-		info.Level, info.MACs = fsm.Level, []string{"02:00:00:00:00:01"}
+		info.MACs = []string{"02:00:00:00:00:01"}
 		c.do(0, &fsm.RegisterNode{Info: info, Incarnation: 1})
 	}
 	r.Allowed = true

@@ -8,7 +8,7 @@ import (
 	"lanjobs/transport"
 )
 
-func TestCardsAreStoredOnceEveryMemberCanReadThem(t *testing.T) {
+func TestNodeRegistersAgainWhenItFindsOtherGPUs(t *testing.T) {
 	lead(t, func(o *office) {
 		pc := task.NodeInfo{ID: "b", Name: "b", Slots: 4, Level: fsm.Level, GPUs: []task.GPU{{Vendor: task.GPUNvidia, ID: "GPU-0"}}}
 		expect := func(when string, register bool, cards int, again bool) {
@@ -28,13 +28,7 @@ func TestCardsAreStoredOnceEveryMemberCanReadThem(t *testing.T) {
 				}
 			})
 		}
-		o.hasOldMember("nas", 4, "old")
-		expect("beside an old member", true, 0, false)
-		if err := o.registerAt("nas", 2, fsm.Level, "new"); err != nil {
-			t.Fatal(err)
-		}
-		expect("after the last upgrade", false, 0, true)
-		expect("after it has registered again", true, 1, false)
+		expect("after it has registered", true, 1, false)
 		pc.GPUs[0].ID = "GPU-1"
 		expect("after it has found other cards", false, 1, true)
 	})

@@ -90,18 +90,6 @@ func TestJobsKeepTheirOrderAroundALongList(t *testing.T) {
 	})
 }
 
-func TestWithAnOldMemberListsKeepTheirOldLimit(t *testing.T) {
-	lead(t, func(o *office) {
-		o.hasOldMember("nas", 4, "0.2.0")
-		if err := fsm.ErrorOf(o.hand(longJob("fits", 1<<20))); err != nil {
-			t.Error(err)
-		}
-		if err := fsm.ErrorOf(o.hand(longJob("long", task.MaxSpecBytes))); err == nil || !strings.Contains(err.Error(), "a list of more than 4 MiB needs a newer lanjobs") {
-			t.Error(err)
-		}
-	})
-}
-
 func TestAWorkerGetsItsItemButNotTheList(t *testing.T) {
 	lead(t, func(o *office) {
 		job := longJob("long", 1<<20)

@@ -186,9 +186,7 @@ func (d *jobsData) loadFailures(v *visit, filter url.Values, total int) {
 	groups := v.get(newest).Items
 	isSearch := filter.Has("q") || filter.Has("name")
 	if len(groups) >= failuresPerPage && !isSearch {
-		if mixed, ok := v.try(newest.Set("turns", "1")); ok { // an older leader refuses this
-			groups = mixed.Items
-		}
+		groups = v.get(newest.Set("turns", "1")).Items
 	}
 	for _, g := range groups {
 		total -= g.Count

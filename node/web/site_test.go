@@ -11,7 +11,6 @@ import (
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -80,7 +79,7 @@ func (a *fakeAPI) serveWrites() {
 }
 
 func (a *fakeAPI) serveCluster() {
-	a.ReplyJSON(apitype.GetStatus, strings.Replace(golden("status"), `"level": 1`+"\n", `"level": `+strconv.Itoa(task.PreviousResults.Level)+"\n", 1))
+	a.ReplyJSON(apitype.GetStatus, golden("status"))
 	a.ReplyJSON(apitype.ListDead, golden("dead"))
 	a.ReplyJSON(apitype.ListSchedules, golden("schedules"))
 	a.ReplyJSON(apitype.GetSchedule, golden("schedule"))

@@ -132,13 +132,11 @@ func TestAnExecCannotRunAgain(t *testing.T) {
 	}
 }
 
-func TestViewersAndOldClustersCannotChangeATask(t *testing.T) {
+func TestViewersCannotChangeATask(t *testing.T) {
 	for _, path := range []string{"/jobs/jtask/main/0/stop", "/jobs/jtask/main/0/time", "/jobs/jtask/main/1/again"} {
 		form := url.Values{"timeout": {"2h"}, "answer": {"repeat"}}
 		viewer := &fakeAPI{role: "viewer"}
 		mustRefuse(t, viewer, post(site(viewer), path, form), "Only an operator")
-		old := rewriting(`"level": 14`, `"level": 12`)
-		mustRefuse(t, old, post(site(old), path, form), "needs a newer lanjobs")
 	}
 }
 

@@ -42,7 +42,7 @@ func (s *copyStores) Call(_ context.Context, to task.NodeID, _ transport.Method,
 		return err
 	}
 	parts := request.(*transport.CopyLogRequest).Parts
-	sizes, err := (&output.Folder{Dir: dir}).Store(parts, true)
+	sizes, err := (&output.Folder{Dir: dir}).Store(parts)
 	for _, p := range parts {
 		s.bytes += len(p.Data)
 	}

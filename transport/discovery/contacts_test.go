@@ -19,14 +19,13 @@ func TestContacts(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		members, self int
-		voters, older []int
+		voters        []int
 		want          []int
 	}{
 		{name: "all of ten", members: 10, self: 4, voters: []int{0}, want: []int{0, 1, 2, 3, 5, 6, 7, 8, 9}},
 		{name: "voters and neighbours", members: 100, self: 50, voters: []int{1, 2, 3, 49, 90}, want: []int{1, 2, 3, 47, 48, 49, 51, 52, 90}},
 		{name: "in a circle", members: 100, self: 99, voters: []int{10, 20, 30}, want: []int{0, 1, 2, 10, 20, 30, 96, 97, 98}},
 		{name: "too many voters", members: 100, self: 50, voters: []int{1, 2, 3, 4, 5, 6, 7}, want: []int{1, 2, 3, 4, 5, 48, 49, 51, 52}},
-		{name: "older versions on top", members: 100, self: 50, older: []int{7, 51}, want: []int{7, 46, 47, 48, 49, 51, 52, 53, 54, 55}},
 	} {
 		idOf := func(n int) task.NodeID { return task.NodeID(fmt.Sprintf("%02d", n)) }
 		book, err := discovery.OpenBook(noStore{}, memnet.NewClock(), discard)
@@ -34,10 +33,7 @@ func TestContacts(t *testing.T) {
 			t.Fatal(err)
 		}
 		for n := range c.members {
-			about := discovery.About{Level: 9, Votes: slices.Contains(c.voters, n)}
-			if slices.Contains(c.older, n) {
-				about.Level = 8
-			}
+			about := discovery.About{Votes: slices.Contains(c.voters, n)}
 			book.Update(idOf(n), discovery.Peer{About: about})
 		}
 		g := &discovery.Gossip{Self: idOf(c.self), Book: book}

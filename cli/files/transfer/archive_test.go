@@ -21,9 +21,9 @@ import (
 	"lanjobs/task/system/sysclock"
 )
 
-// receiver is a node that takes uploads. An old one does not know archives.
+// receiver is a node that takes uploads.
 type receiver struct {
-	old bool
+	refusesArchives bool
 
 	mu      sync.Mutex
 	has     map[task.Sum]bool
@@ -52,7 +52,7 @@ func (n *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
 	case r.URL.Path != "/v1/files":
 		n.singles++
 		store(path.Base(r.URL.Path), r.Body)
-	case n.old:
+	case n.refusesArchives:
 		w.WriteHeader(http.StatusNotFound)
 	default:
 		archive := tar.NewReader(r.Body)
@@ -63,7 +63,7 @@ func (n *receiver) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-func TestSmallFilesReachNewAndOldNodes(t *testing.T) {
+func TestSmallFilesGoOneByOneIfTheirArchiveIsRefused(t *testing.T) {
 	const small = filestore.MaxGroup + 10
 	spec := &task.Spec{Dir: t.TempDir()}
 	for i := range small + 1 {
@@ -76,11 +76,11 @@ func TestSmallFilesReachNewAndOldNodes(t *testing.T) {
 		}
 		spec.Files = append(spec.Files, task.File{Name: fmt.Sprint(i), Size: int64(len(content)), Sum: filestore.SumOfText(string(content))})
 	}
-	for old, singles := range map[bool]int{false: 1, true: small + 1} {
-		node := &receiver{old: old, has: map[task.Sum]bool{}}
+	for refuses, singles := range map[bool]int{false: 1, true: small + 1} {
+		node := &receiver{refusesArchives: refuses, has: map[task.Sum]bool{}}
 		_, err := upload(t.Context(), &command.Call{API: &client.Client{Conn: node, Clock: sysclock.New()}}, spec)
 		if err != nil || len(node.has) != small+1 || node.singles != singles {
-			t.Errorf("old node %v: %d files, %d of them alone: %v", old, len(node.has), node.singles, err)
+			t.Errorf("archives refused %v: %d files, %d of them alone: %v", refuses, len(node.has), node.singles, err)
 		}
 	}
 }

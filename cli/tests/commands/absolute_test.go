@@ -73,17 +73,3 @@ func TestOptionalResultsInPlaceOutsideTheFolderOnlyWarn(t *testing.T) {
 	b.expect(exit.Done, "run", "-q", "--dry-run", "--each", pattern, "--sync", "--force", "--optional-results", "{}", "--", "tool")
 	b.wants("stderr", b.err.String(), "the tasks change the originals")
 }
-
-func TestItemsThatOnlyLookLikeAbsolutePathsGetAWarning(t *testing.T) {
-	for _, line := range [][]string{
-		{"--lines", "paths", "--results", "{}.html", "--", "tool"},
-		{"--csv", "paths", "--results", "{page}.html", "--", "tool"},
-		{"pages.yaml"},
-	} {
-		b := newAdviceMachine(t)
-		b.write("paths", "page\n/docs/start\n")
-		b.write("pages.yaml", "{name: pages, command: [tool], shards: {lines: paths}, results: ['${LANJOBS_ITEM}.html']}")
-		b.expect(exit.Done, append([]string{"run", "--detach"}, line...)...)
-		b.wants("stderr", b.err.String(), "./docs/start.html")
-	}
-}

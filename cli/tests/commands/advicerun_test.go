@@ -13,7 +13,6 @@ import (
 	"lanjobs/cli"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
-	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/runline"
@@ -24,7 +23,6 @@ import (
 // newAdviceMachine returns a machine with the files that the lines of these tests name.
 func newAdviceMachine(t *testing.T) *fakeMachine {
 	b := newFakeMachine(t)
-	b.api.view.Level = fsm.Level
 	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
 	b.env["NO_COLOR"] = "1"
 	b.mkdir("in")

@@ -31,7 +31,6 @@ type attachMachine struct {
 
 func newAttachMachine(t *testing.T) *attachMachine {
 	b := &attachMachine{fakeMachine: newFakeMachine(t)}
-	b.api.view.Level = task.StartingOnce.Level
 	b.api.onSubmit = b.api.play(-1)
 	b.api.Reply(apitype.GetShard, func(*http.Request) apitype.ShardView {
 		return apitype.ShardView{History: []apitype.AttemptView{b.last}, Stopped: b.stopped}

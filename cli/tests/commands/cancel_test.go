@@ -85,18 +85,6 @@ func TestCancelWaitNamesSurvivorsAndNoOtherWarning(t *testing.T) {
 	}
 }
 
-func TestAnOlderNodeRefusesTheCancelOfATask(t *testing.T) {
-	b := newFakeMachine(t)
-	j := b.api.add(task.Spec{Name: "list", Stages: []task.StageSpec{{Name: "main", Shards: 3}}})
-	b.api.view.Level = task.CancellingTasks.Level - 1
-	b.api.view.Nodes[0].Version = "0.11.0"
-	b.expect(exit.Conflict, "cancel", "list/main/1")
-	b.wants("stderr", b.err.String(), "cancelling single tasks needs a newer lanjobs")
-	if j.view.State.Final() {
-		t.Error("the whole job is cancelled")
-	}
-}
-
 func TestCancelOfANameNamesTheOwnerAndTheOtherJobs(t *testing.T) {
 	b := newFakeMachine(t)
 	j := b.api.add(task.Spec{Name: "fit"})

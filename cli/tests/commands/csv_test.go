@@ -70,12 +70,3 @@ func TestCSVIsRefusedWhereThereIsNoTable(t *testing.T) {
 		b.wants("stderr", b.err.String(), want)
 	}
 }
-
-func TestRunRefusesCSVBeforeTheWorkIfALeaderMayBeTooOld(t *testing.T) {
-	b := newFakeMachine(t)
-	b.api.view.Level = 7
-	b.expect(exit.Conflict, "run", "-o", "csv", "--", "ls")
-	if len(b.api.jobs) > 0 {
-		t.Error("the job was submitted")
-	}
-}

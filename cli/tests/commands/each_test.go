@@ -1,7 +1,7 @@
 package commands
 
 import (
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,9 +18,12 @@ func TestEachSendsAFingerprintOfEachFile(t *testing.T) {
 	b.write("a.txt", "a")
 	b.write("b.txt", "b")
 	st := quick(t, b, "--each", "*.txt", "--", "wc").Stages[0]
-	want, _ := listed.Of(listed.Path(b.w.Input.Dir, "b.txt"))
-	if got, _ := listed.Take(st.Env, "elsewhere", 1); got != want || !slices.Equal(st.Paths, []string{b.w.Input.Dir}) {
-		t.Errorf("fingerprint %q, want %q; paths %q", got, want, st.Paths)
+	if st.SameFiles == nil || len(st.SameFiles.Paths) != 1 {
+		t.Fatalf("the job compares %+v, want the files of its items", st.SameFiles)
+	}
+	want, _ := listed.Find(&st, b.w.Input.Dir, []string{listed.ItemAlone})
+	if got := st.SameFiles.Paths; !reflect.DeepEqual(got, want) {
+		t.Errorf("got the fingerprints %+v, want %+v", got, want)
 	}
 }
 
@@ -38,7 +41,7 @@ func TestEachOnAMachineThatLacksTheFiles(t *testing.T) {
 				b.api.play(-1)(j)
 			}
 			b.expect(code, "run", on, "--each", "*.txt", "--", "wc")
-			if cancelled := b.api.jobs[0].view.State == task.JobCancelled; strings.Count(b.err.String(), "does not have the files") != 1 || cancelled != (code != exit.Done) {
+			if cancelled := b.api.jobs[0].view.State == task.JobCancelled; strings.Count(b.err.String(), "nas does not have the") != 1 || cancelled != (code != exit.Done) {
 				t.Errorf("%s: cancelled: %t; stderr %q", on, cancelled, b.err)
 			}
 			time.Sleep(time.Minute) // the fake job plays to its end

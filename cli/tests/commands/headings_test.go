@@ -10,26 +10,21 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-func TestTableInAnotherScriptRunsBelowTheLevelOfHeadings(t *testing.T) {
-	for level, want := range map[int][]string{task.KeptHeadings.Level: {"样本", "grosse"}, task.KeptHeadings.Level - 1: nil} {
-		b := newFakeMachine(t)
-		b.api.view.Level = level
-		b.write("t.csv", "样本,Größe\na,b\n")
-		if got := quick(t, b, "--csv", "t.csv", "--", "echo", "{样本}").Stages[0].Headings; !slices.Equal(got, want) {
-			t.Errorf("level %d gets the headings %q", level, got)
-		}
+func TestTableInAnotherScriptKeepsItsHeadings(t *testing.T) {
+	b := newFakeMachine(t)
+	b.write("t.csv", "样本,Größe\na,b\n")
+	want := []string{"样本", "grosse"}
+	if got := quick(t, b, "--csv", "t.csv", "--", "echo", "{样本}").Stages[0].Headings; !slices.Equal(got, want) {
+		t.Errorf("got the headings %q, want %q", got, want)
 	}
 }
 
 func TestUpdateOfAJobWithoutHeadingsSendsTheFilesOfTheNamedColumn(t *testing.T) {
 	b := newUpdateMachine(t, "version", "t.csv", "样本,文件1\na.txt,b.txt\n", "a.txt", "other", "b.txt", "wrong")
-	b.api.view.Level = task.KeptHeadings.Level - 1
 	b.api.Reply(apitype.OfferFiles, func(*http.Request) task.Home { return task.Home{} })
 	b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
 	b.expect(exit.Done, "run", "--detach", "--name", "score", "--csv", "t.csv", "--files", "{文件1}", "--", "cat", "{文件1}")
-	if stored := b.api.jobs[0].spec.Stages[0].Headings; stored != nil {
-		t.Fatalf("a cluster of this level has stored the headings %q", stored)
-	}
+	b.api.jobs[0].spec.Stages[0].Headings = nil // as 0.9.0 has stored it
 	b.save("b.txt", "right")
 	b.expect(exit.Done, "retry", "score", "--update")
 	if got := b.sent.Stages[0].FilesAt(0); len(got) != 1 || got[0].Name != "b.txt" {

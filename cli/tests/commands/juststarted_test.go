@@ -5,14 +5,12 @@ import (
 	"testing/synctest"
 
 	"lanjobs/cli/terminal/exit"
-	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
 func TestRunOnANodeThatHasJustStartedBuildsTheSameJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newFakeMachine(t)
-		b.api.view.Level = task.Typed.Level
 		b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{Name: "nas", Slots: 1})
 		for _, b.api.justStarted = range []bool{false, true} {
 			b.expect(exit.Done, "run", "--detach", "--", "enc")

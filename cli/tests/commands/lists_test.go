@@ -115,7 +115,6 @@ func TestRunRefusesWhatIsUnclear(t *testing.T) {
 
 func TestRunSetsAnyKey(t *testing.T) {
 	b := newFakeMachine(t)
-	b.api.view.Level = task.Typed.Level
 	st := piped(t, b, "a\nb\nc\n", strings.Fields("--lines - --set retry.attempts=3 --set timeout=1h --set resources.cpu=4 --set shards.size=2 --set env.KEY=secret -- echo")...)
 	if st.Retry.Attempts != 3 || st.Timeout != task.Hour || st.Resources.MilliCPU != 4000 || st.Shards != 2 || !st.TakesAllItems() {
 		t.Errorf("%+v", st)

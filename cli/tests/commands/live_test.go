@@ -127,9 +127,6 @@ func TestMissingFactsAreANoteAndCostAtMostTwoSeconds(t *testing.T) {
 			b.api.facts = []apitype.LiveView{{Fence: runningFence, Problem: "nas does not answer"}}
 			return nil
 		},
-		"the cluster needs a newer lanjobs": func(*fakeMachine, *http.Request) error {
-			return task.NewProblem(task.ErrNotFound, `the API has no endpoint "/v1/live"`, "")
-		},
 		"the cluster does not answer": func(b *fakeMachine, r *http.Request) error {
 			b.api.Unlock() // Refuse runs under this lock, and other requests must not wait for it
 			defer b.api.Lock()

@@ -9,9 +9,8 @@ import (
 )
 
 func TestJobWithReportsNamesItsProject(t *testing.T) {
-	machineAt := func(level int) *fakeMachine {
+	newMachine := func() *fakeMachine {
 		b := newFakeMachine(t)
-		b.api.view.Level = level
 		b.api.Reply(apitype.FindMissingFiles, func(*http.Request) apitype.MissingView { return apitype.MissingView{} })
 		return b
 	}
@@ -19,12 +18,9 @@ func TestJobWithReportsNamesItsProject(t *testing.T) {
 		b.write("test.sh", code)
 		return quick(t, b, "--files", "test.sh", "--reports", "junit.xml", "--", "sh", "test.sh").Home.Project
 	}
-	shop, blog := machineAt(task.NamedProject.Level), machineAt(task.NamedProject.Level)
+	shop, blog := newMachine(), newMachine()
 	red, green, other := projectOf(shop, "false"), projectOf(shop, "true"), projectOf(blog, "true")
 	if red != green || green == other {
 		t.Errorf("one folder is %q and then %q, and another is %q", red, green, other)
-	}
-	if got := projectOf(machineAt(task.NamedProject.Level-1), "true"); got != "" {
-		t.Errorf("an older cluster gets %q", got)
 	}
 }

@@ -10,18 +10,11 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// hasMember gives the cluster a single member, of a level.
-func (b *fakeMachine) hasMember(level int, version string) {
-	b.api.view.Level = level
-	b.api.view.Nodes = []apitype.NodeView{{Name: "nas", Version: version}}
-}
-
 func TestRerunByNumberNamesTheItemsAndAsks(t *testing.T) {
 	b := repeatingMachine(t, apitype.RetryPreview{
 		Discarded:  &apitype.TaskGroup{Stage: "trim", Shards: "1-2", Count: 2, Items: []string{"b.mov", "c.mov"}, ItemCount: 2},
 		Unfinished: &apitype.TaskGroup{Stage: "trim", Shards: "3", Count: 1, Items: []string{"d.mov"}, ItemCount: 1},
 	})
-	b.hasMember(task.RerunByNumber.Level, "0.12.0")
 	b.expect(exit.BadUsage, "retry", "v/trim/1-3", "--all")
 	b.wants("stderr", b.err.String(), "Run trim/1-2 (b.mov, c.mov) of v")
 	b.wants("stderr", b.err.String(), "not yet started: trim/3 (d.mov)")
@@ -33,19 +26,11 @@ func TestRerunByNumberNamesTheItemsAndAsks(t *testing.T) {
 	b.wants("the request", b.retryBody(), `"all":true`)
 }
 
-func TestAnOldMemberIsNamedInsteadOfARerunByNumber(t *testing.T) {
-	b := repeatingMachine(t, apitype.RetryPreview{})
-	b.hasMember(task.RerunByNumber.Level-1, "0.11.0")
-	b.expect(exit.Conflict, "retry", "v/trim/1,2", "--all", "--yes")
-	b.wants("stderr", b.err.String(), "nas runs 0.11.0")
-}
-
 const slowJob = brokenJob + "timeout: 1m\n"
 
 // runningMachine has the job score with a running task, whose retry has a preview.
 func runningMachine(t *testing.T, submit string, preview apitype.RetryPreview) *updateMachine {
 	b := newUpdateMachine(t, submit, "job.yaml", slowJob, "w.py", "slow", "list", "a\nb\n")
-	b.hasMember(task.LongerLimits.Level, "0.12.0")
 	b.api.jobs[0].view.Shards.Running = 1
 	b.api.Reply(apitype.PreviewRetry, func(*http.Request) apitype.RetryPreview { return preview })
 	return b
@@ -101,21 +86,10 @@ func TestTheChangeThatWithholdsALongerLimitIsNamed(t *testing.T) {
 	}
 }
 
-func TestAnOldMemberIsNamedInsteadOfALongerLimit(t *testing.T) {
-	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{})
-	b.hasMember(task.LongerLimits.Level-1, "0.11.0")
-	b.expect(exit.Done, "retry", "score", "--update", "--set", "timeout=1h")
-	b.told("goes on without the update")
-	b.told("nas runs 0.11.0")
-}
-
-func TestALowerAtLeastIsSentAloneToNewMembers(t *testing.T) {
+func TestALowerAtLeastIsSentAlone(t *testing.T) {
 	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{})
 	lower := []string{"retry", "score", "--update", "--set", "success.at_least=1"}
 	b.expect(exit.Done, lower...)
-	b.hasMember(task.LowerAtLeast.Level-1, "0.11.0")
-	b.expect(exit.Conflict, lower...)
-	b.told("nas runs 0.11.0")
 	b.save("w.py", "quick")
 	b.expect(exit.Conflict, lower...)
 	b.told("can only change alone, but w.py has changed too")
@@ -145,7 +119,6 @@ func (b *fakeMachine) retryBodies() (bodies []string) {
 
 func TestAnUpdateStartsOverAfterAnotherAndReadsItsPipeOnce(t *testing.T) {
 	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{OnlyUpdates: true})
-	b.hasMember(task.ConditionalRetry.Level, "0.13.0")
 	b.api.jobs[0].view.Revision = "first"
 	b.outdatedOnce()
 	b.w.Input.Stdin = strings.NewReader(strings.Replace(slowJob, "1m", "1h", 1))

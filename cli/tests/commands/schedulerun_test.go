@@ -57,7 +57,6 @@ func TestAScheduleIsRefusedInTermsOfWhatWasTyped(t *testing.T) {
 // newScheduleMachine returns a machine whose cluster knows --schedule.
 func newScheduleMachine(t *testing.T) *fakeMachine {
 	b := newFakeMachine(t)
-	b.api.view.Level = task.ScheduledLine.Level
 	return b
 }
 
@@ -71,7 +70,7 @@ func storedArguments(t *testing.T, launcher *task.Spec) (args []string) {
 	return args
 }
 
-func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
+func TestLineThatSendsTheFilesOfItsItemsCanBeScheduled(t *testing.T) {
 	lines := [][]string{
 		{"--csv", "rows.csv", "--files", "{f}", "--", "cat", "{f}"},
 		{"--csv", "rows.csv", "--set", "files=['{f}']", "--", "cat", "{f}"},
@@ -81,27 +80,20 @@ func TestLineIsRefusedIfAMachineIsTooOldForItsRuns(t *testing.T) {
 		{"own.yaml"},
 	}
 	for _, hasItems := range []bool{true, false} {
-		for _, level := range []int{task.SendingOwnFiles.Level - 1, task.SendingOwnFiles.Level} {
-			b := newFakeMachine(t)
-			b.api.view.Level = level
-			b.write("job.yaml", "name: j\nshards: {csv: rows.csv}\nreports: [out.xml]\nrun: date\n")
-			b.write("rows.csv", "")
-			b.write("own.yaml", "name: j\nshards: {csv: rows.csv}\nfiles: ['{f}']\nrun: date\n")
-			b.write("list", "")
-			if hasItems {
-				b.write("list", "job.txt\n")
-				b.write("rows.csv", "f\njob.txt\n")
-				b.write("job.txt", "")
-			}
-			want := exit.Done
-			if level < task.SendingOwnFiles.Level {
-				want = exit.Conflict
-			}
-			for _, line := range lines {
-				b.expect(want, slices.Concat([]string{"run", "--schedule", "1h"}, line)...)
-			}
-			b.expect(exit.Done, "run", "--schedule", "1h", "--csv", "rows.csv", "--files", "job.{yaml,csv}", "--", "cat", "{f}")
+		b := newFakeMachine(t)
+		b.write("job.yaml", "name: j\nshards: {csv: rows.csv}\nreports: [out.xml]\nrun: date\n")
+		b.write("rows.csv", "")
+		b.write("own.yaml", "name: j\nshards: {csv: rows.csv}\nfiles: ['{f}']\nrun: date\n")
+		b.write("list", "")
+		if hasItems {
+			b.write("list", "job.txt\n")
+			b.write("rows.csv", "f\njob.txt\n")
+			b.write("job.txt", "")
 		}
+		for _, line := range lines {
+			b.expect(exit.Done, slices.Concat([]string{"run", "--schedule", "1h"}, line)...)
+		}
+		b.expect(exit.Done, "run", "--schedule", "1h", "--csv", "rows.csv", "--files", "job.{yaml,csv}", "--", "cat", "{f}")
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 func TestRunTakesASetupScript(t *testing.T) {
 	const script = `python3 -m venv "${LANJOBS_SETUP_DIR}" && echo {}`
 	b := newFakeMachine(t)
-	b.api.view.Level = 4
 	if st := quick(t, b, "--setup", script, "--", "python3", "x.py").Stages[0]; st.Setup != script {
 		t.Errorf("%+v", st)
 	}
@@ -17,7 +16,6 @@ func TestRunTakesASetupScript(t *testing.T) {
 
 func TestRunSaysThatTasksLackTheActiveVenv(t *testing.T) {
 	b := newFakeMachine(t)
-	b.api.view.Level = 4
 	if err := os.MkdirAll(b.w.Input.Path("venv/bin"), 0o700); err != nil {
 		t.Fatal(err)
 	}

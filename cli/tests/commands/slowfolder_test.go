@@ -68,16 +68,13 @@ func TestJobStoresTheMountPointsOfItsFolder(t *testing.T) {
 	onNAS := task.WorkdirMount{Machine: "nas", Point: "/mnt/share"}
 	for _, c := range []struct {
 		flags    string
-		level    int
 		isStored bool
 	}{
-		{"--here", task.MountedWorkdir.Level, true},
-		{"", task.MountedWorkdir.Level, true},
-		{"--here", task.MountedWorkdir.Level - 1, false},
-		{"--files work.sh", task.MountedWorkdir.Level, false},
+		{"--here", true},
+		{"", true},
+		{"--files work.sh", false},
 	} {
 		s := newSlowShare(t, 0)
-		s.api.view.Level = c.level
 		s.api.Reply(apitype.CheckPath, func(*http.Request) apitype.List[apitype.PathView] {
 			return apitype.List[apitype.PathView]{Items: []apitype.PathView{{Node: "n2", Exists: true, Modified: time.Now(), MountPoint: onNAS.Point}}}
 		})
@@ -92,7 +89,6 @@ func TestJobStoresTheMountPointsOfItsFolder(t *testing.T) {
 
 func TestUpdateKeepsTheMountPointsOfTheFolder(t *testing.T) {
 	b := newUpdateMachine(t, "version", "work.sh", "true\n")
-	b.api.view.Level = task.MountedWorkdir.Level
 	b.expect(exit.Done, "run", "--detach", "--name", "score", "--here", "--", "sh", "work.sh")
 	want := []task.WorkdirMount{{Machine: "nas", Point: "/mnt/share"}}
 	b.api.jobs[0].spec.Stages[0].WorkdirMounts = want

@@ -7,7 +7,6 @@ import (
 	"testing/synctest"
 
 	"lanjobs/cli/terminal/exit"
-	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
@@ -62,7 +61,6 @@ stages:
 `
 	for without, want := range map[string]bool{"nothing": true, "schedule: {every: 1h}": false, "broadcast: true,": false, "undoes: stop,": false} {
 		b := newFakeMachine(t)
-		b.api.view.Level = task.OldestLevel
 		b.write("job.yaml", strings.Replace(job, without, "", 1))
 		b.notesOnlyIf(want, "lanjobs submit job.yaml", "is away")
 	}

@@ -63,7 +63,6 @@ func TestUnusedPartsOfACommandLineAreNamed(t *testing.T) {
 	b := newFakeMachine(t)
 	watched(b)
 	b.write("a.txt", "a")
-	b.api.view.Level = 4
 	b.api.view.Nodes[0].Labels = []task.KV{{Name: "gpu", Value: "true"}}
 	b.expect(exit.Done, "run", "--detach", "--shards", "3", "--", "three")
 	for _, c := range []struct{ line, note string }{
@@ -112,7 +111,6 @@ func TestAnUnknownSubjectOfAlertsIsNamed(t *testing.T) {
 
 func TestTouchingAFileDoesNotChangeASchedule(t *testing.T) {
 	b := newFakeMachine(t)
-	b.api.view.Level = 4
 	b.write("night.yaml", "name: night\nschedule: {every: 1h}\nfiles: [w.sh]\nrun: sh w.sh\n")
 	b.write("w.sh", "echo")
 	b.expect(exit.Done, "submit", "night.yaml")

@@ -25,7 +25,6 @@ type updateMachine struct {
 // newUpdateMachine writes files, given as names and contents, and runs the command that submits the job.
 func newUpdateMachine(t *testing.T, submit string, files ...string) *updateMachine {
 	b := &updateMachine{fakeMachine: newFakeMachine(t)}
-	b.api.view.Level = task.Update.Level
 	b.api.on(apitype.RetryJob, b.api.findJob, func(j *fakeJob, r *http.Request) apitype.JobView {
 		var body apitype.RetryBody
 		if err := json.NewDecoder(r.Body).Decode(&body); err != nil || body.Spec != nil && json.Unmarshal(body.Spec, &b.sent) != nil {
@@ -117,13 +116,6 @@ func TestUpdateOfATypedCommand(t *testing.T) {
 	b.told("this folder lacks files")
 }
 
-func TestUpdateWaitsForTheLastUpgrade(t *testing.T) {
-	b := newUpdateMachine(t, "submit job.yaml", "job.yaml", brokenJob, "w.py", "")
-	b.api.view.Level = task.FirstLevel
-	b.expect(exit.Conflict, "retry", "score", "--update")
-	b.told("retry --update needs a newer lanjobs")
-}
-
 // The list cannot be read again, so the job file that show --file prints is read with the job's items.
 func TestUpdateOfACommandWithAPipedList(t *testing.T) {
 	b := newUpdateMachine(t, "run --detach --name score --lines list -- wrong", "list", "1\n2\n")
@@ -153,7 +145,6 @@ func newFilmMachine(t *testing.T) *updateMachine {
 func TestFilmOf050IsUpdatedWithItsOwnFile(t *testing.T) {
 	b := newFilmMachine(t)
 	b.save("old.txt", string(recipe.AllVersions("film")[1]))
-	b.api.view.Level = task.Speeds.Level
 	b.expect(exit.Done, "submit", "old.txt", "a.mkv", "crf=30", "--set", "stages.encode.timeout=1h", "--set", "env.A=b")
 	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
 	b.told("keeps env.A, stages.encode.timeout")
@@ -165,18 +156,23 @@ func TestFilmOf050IsUpdatedWithItsOwnFile(t *testing.T) {
 	}
 }
 
-func TestFilmOfAClusterAtLevel6KeepsItsKeyAndIsUpdated(t *testing.T) {
+func TestFilmWithoutHintsKeepsItsKeyAndIsUpdated(t *testing.T) {
 	b := newFilmMachine(t)
-	submit := func(level int) *task.Spec {
-		b.api.view.Level = level
+	submit := func() *task.Spec {
 		b.expect(exit.Done, "submit", "film", "a.mkv", "--set", "timeout=1h")
 		return &b.api.jobs[len(b.api.jobs)-1].spec
 	}
-	fitted := submit(6)
-	b.api.view.Level = task.Speeds.Level
+	stored := submit()
+	for i := range stored.Stages {
+		stored.Stages[i].Headings = nil
+	}
+	recipe.FitForUpdate(stored, &task.Spec{}) // as a cluster of level 6 has stored it
 	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
-	if fitted.Newest().Level != 6 || !given.Same(fitted, submit(task.Speeds.Level)) {
-		t.Errorf("%+v", fitted)
+	if newest := stored.Newest(); newest.Level != 6 {
+		t.Errorf("the stored job needs %+v, want level 6", newest)
+	}
+	if !given.Same(stored, submit()) {
+		t.Error("the stored job differs from today's, so its key would be refused")
 	}
 }
 

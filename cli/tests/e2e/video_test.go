@@ -115,8 +115,8 @@ func TestProcVideoPartsReportTheirProgress(t *testing.T) {
 	l.Must(a, "cancel", id)
 }
 
-// A machine with 0.5.0 is off, and holds the cluster at its level. Today's film runs, and so does a job that has the film of that release.
-func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
+// A stored job with the film of 0.5.0 can be updated and runs, while a machine with that release is still off.
+func TestProcStoredFilmRunsAfterAnUpgrade(t *testing.T) {
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
 	t.Parallel()
 	s := source{in: "in.mkv", out: "out.mkv", script: `ff $(pic 2) $h264 "$1"`}
@@ -132,8 +132,4 @@ func TestProcFilmRunsDuringAnUpgrade(t *testing.T) {
 	l.Becomes(b, stored, task.JobSucceeded)
 	l.Must(b, "get", stored)
 	s.sameAsDirect(t, l.Dir)
-
-	encode(l, b, task.JobSucceeded, append(s.line(), "--set", "stages.plan.placement.require=node=b", "--set", "stages.encode.placement.require=node=a")...)
-	s.sameAsDirect(t, l.Dir)
-	l.Want(b, 7, "the recipe video", "submit", "video", s.in)
 }

@@ -15,14 +15,11 @@ import (
 	"lanjobs/task/runner/workspace"
 )
 
-// linker starts an attempt in a cluster of a level. Its job sends data/a and data/b, and its directory lies behind a link, as on a Mac.
-func (l *lan) linker(on task.NodeID, fence task.Fence, level int, patterns string) trainer {
+// linker starts an attempt. Its job sends data/a and data/b, and its directory lies behind a link, as on a Mac.
+func (l *lan) linker(on task.NodeID, fence task.Fence, patterns string) trainer {
 	above := filepath.Join(l.t.TempDir(), "var")
 	w := &workspace.Workspace{Dir: filepath.Join(above, "task1"), Fence: fence, CheckpointFiles: strings.Fields(patterns), HasCheckpoint: l.inputs.Checkpoint != nil}
 	check(l.t, errors.Join(os.Symlink(l.t.TempDir(), above), os.Mkdir(w.Dir, 0o700)))
-	l.mu.Lock()
-	l.inputs.Level = level
-	l.mu.Unlock()
 	check(l.t, l.machines[on].Attempts.Fetch(l.t.Context(), w))
 	tr := trainer{w, l, on}
 	tr.write("data/a", "sent")
@@ -88,14 +85,14 @@ func TestAbsoluteLinkLeadsIntoTheNextDirectory(t *testing.T) {
 	} {
 		for way, save := range waysToSave {
 			onLAN(t, "a", func(t *testing.T, l *lan) {
-				tr := l.linker("a", 1, task.AbsoluteLinks.Level, c.patterns)
+				tr := l.linker("a", 1, c.patterns)
 				tr.make(c.entries)
 				for fence := range task.Fence(2) { // a resumed attempt must save the same again
 					if err := save(tr); err != nil {
 						t.Fatalf("%s, %s: %v", name, way, err)
 					}
 					check(t, os.RemoveAll(tr.Dir))
-					tr = l.linker("a", fence+2, task.AbsoluteLinks.Level, c.patterns)
+					tr = l.linker("a", fence+2, c.patterns)
 				}
 				for entry := range strings.FieldsSeq(c.entries) {
 					link, want, _ := strings.Cut(entry, ">")
@@ -117,30 +114,23 @@ func TestAbsoluteLinkLeadsIntoTheNextDirectory(t *testing.T) {
 func TestAbsoluteLinkThatCouldMisleadIsRefused(t *testing.T) {
 	for name, c := range map[string]struct {
 		patterns, entries string
-		isOldCluster      bool
 	}{
-		"in an old cluster":         {"ckpt", "ckpt/3 ckpt/link>$PWD/ckpt/3", true},
-		"named in an old cluster":   {"3 link", "3 link>$PWD/3", true},
-		"to a similar folder":       {"ckpt", "../task10/3 ckpt/link>$PWD0/3", false},
-		"named, and leads out":      {"link", "../task10/3 link>$PWD0/3", false},
-		"climbs out":                {"ckpt", "../3 ckpt/link>$PWD/../3", false},
-		"leads out through another": {"ckpt", "../task10/3 out>$PWD0 ckpt/link>$PWD/out/3", false},
-		"with a detour":             {"ckpt", "ckpt/3 a/b/w a/ckpt/3 hop>a/b ckpt/link>$PWD/hop/../ckpt/3", false},
-		"to the directory":          {"ckpt", "ckpt/link>$PWD/", false},
-		"to its own folder":         {"ckpt", "ckpt/link>$PWD/ckpt", false},
-		"to itself":                 {"ckpt", "ckpt/link>$PWD/ckpt/link", false},
-		"to an unsaved file":        {"ckpt", "3 ckpt/link>$PWD/3", false},
-		"to a partly saved folder":  {"ckpt 3/*.pt", "3/w.pt 3/rest ckpt/link>$PWD/3", false},
-		"to a changed input":        {"ckpt", "data/a ckpt/link>$PWD/data", false},
-		"inside a copied link":      {"ckpt", "3/w 3/data>$PWD/data ckpt/link>../3", false},
+		"to a similar folder":       {"ckpt", "../task10/3 ckpt/link>$PWD0/3"},
+		"named, and leads out":      {"link", "../task10/3 link>$PWD0/3"},
+		"climbs out":                {"ckpt", "../3 ckpt/link>$PWD/../3"},
+		"leads out through another": {"ckpt", "../task10/3 out>$PWD0 ckpt/link>$PWD/out/3"},
+		"with a detour":             {"ckpt", "ckpt/3 a/b/w a/ckpt/3 hop>a/b ckpt/link>$PWD/hop/../ckpt/3"},
+		"to the directory":          {"ckpt", "ckpt/link>$PWD/"},
+		"to its own folder":         {"ckpt", "ckpt/link>$PWD/ckpt"},
+		"to itself":                 {"ckpt", "ckpt/link>$PWD/ckpt/link"},
+		"to an unsaved file":        {"ckpt", "3 ckpt/link>$PWD/3"},
+		"to a partly saved folder":  {"ckpt 3/*.pt", "3/w.pt 3/rest ckpt/link>$PWD/3"},
+		"to a changed input":        {"ckpt", "data/a ckpt/link>$PWD/data"},
+		"inside a copied link":      {"ckpt", "3/w 3/data>$PWD/data ckpt/link>../3"},
 	} {
 		for way, save := range waysToSave {
 			onLAN(t, "a", func(t *testing.T, l *lan) {
-				level := task.AbsoluteLinks.Level
-				if c.isOldCluster {
-					level--
-				}
-				tr := l.linker("a", 1, level, c.patterns)
+				tr := l.linker("a", 1, c.patterns)
 				tr.make(c.entries)
 				if err := save(tr); err == nil || !strings.Contains(err.Error(), "link") || l.inputs.Checkpoint != nil {
 					t.Errorf("%s, %s: error %v, recorded %+v", name, way, err, l.inputs.Checkpoint)
@@ -152,7 +142,7 @@ func TestAbsoluteLinkThatCouldMisleadIsRefused(t *testing.T) {
 
 func TestResultBehindAnAbsoluteLinkIsStillRefused(t *testing.T) {
 	onLAN(t, "a", func(t *testing.T, l *lan) {
-		tr := l.linker("a", 1, task.AbsoluteLinks.Level, "ckpt")
+		tr := l.linker("a", 1, "ckpt")
 		tr.make("3 latest>$PWD/3")
 		if tr.SaveNow(t.Context(), l.machines["a"].Attempts, []string{"latest"}) == nil {
 			t.Error("it was saved")

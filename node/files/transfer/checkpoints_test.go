@@ -30,7 +30,6 @@ type trainer struct {
 func (l *lan) train(on task.NodeID, fence task.Fence, patterns ...string) trainer {
 	w := &workspace.Workspace{Dir: l.t.TempDir(), Fence: fence, CheckpointFiles: patterns, HasCheckpoint: l.inputs.Checkpoint != nil}
 	l.mu.Lock()
-	l.inputs.Level = task.Checkpointing.Level
 	l.orphans = func(sum task.Sum) bool {
 		return l.inputs.Checkpoint == nil || !slices.Contains(task.Sums(l.inputs.Checkpoint.Files), sum)
 	}

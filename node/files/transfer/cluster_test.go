@@ -57,7 +57,6 @@ type lan struct {
 type machine struct {
 	*Service
 	dir  string
-	old  atomic.Bool // it answers like a release that tells only which files it has
 	full atomic.Bool
 	size atomic.Int64 // of the disk, if only the store is to use it
 }
@@ -142,15 +141,7 @@ func (m *machine) ServeCall(ctx context.Context, from task.NodeID, method transp
 	case transport.MethodFind:
 		return transport.Answer(ctx, m.Service, from, body, (*Service).AnswerFind)
 	}
-	return transport.Answer(ctx, m, from, body, (*machine).answerHave)
-}
-
-func (m *machine) answerHave(ctx context.Context, from task.NodeID, q *transport.HaveRequest) (*transport.HaveReply, error) {
-	reply, err := m.AnswerHave(ctx, from, q)
-	if m.old.Load() {
-		return &transport.HaveReply{Sums: reply.Sums}, err
-	}
-	return reply, err
+	return transport.Answer(ctx, m, from, body, (*machine).AnswerHave)
 }
 
 type countedCaller struct {

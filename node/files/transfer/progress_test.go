@@ -7,7 +7,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/workspace"
-	"lanjobs/transport"
 )
 
 func near(got, want int64) bool { return got > want*8/10 && got < want*12/10 }
@@ -82,13 +81,4 @@ func TestOnlyTheInputsForTheStartCanMove(t *testing.T) {
 			t.Errorf("reports %+v", l.downloads)
 		}
 	})
-}
-
-func TestReplyOfAnOlderLeaderMovesNothing(t *testing.T) {
-	b, err := transport.Encode(&transport.Ack{Seq: 1})
-	check(t, err)
-	var reply transport.ProgressReply
-	if err := transport.Decode(b, &reply); err != nil || reply.Move {
-		t.Errorf("%+v, %v", reply, err)
-	}
 }

@@ -116,21 +116,19 @@ func TestResultKeepsItsModeAndDateWhenSavedAgain(t *testing.T) {
 	})
 }
 
-func TestOldClusterGetsNothingThatItCannotStore(t *testing.T) {
-	for _, level := range []int{0, task.FirstLevel, task.FileFacts.Level} {
-		onLAN(t, "ab", func(t *testing.T, l *lan) {
-			var dates, leftOut, failed bool
-			l.inputs.Level, l.recorded = level, func(q *transport.ResultsRequest) {
-				dates, leftOut, failed = dates || task.AnyDate(q.Files), leftOut || len(q.LeftOut) > 0, failed || q.Failed
-			}
-			w, a := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"*"}}, l.machines["a"].Attempts
-			check(t, errors.Join(a.Fetch(t.Context(), w), os.WriteFile(w.Dir+"/out", nil, 0o600), os.WriteFile(w.Dir+"/.hidden", nil, 0o600)))
-			check(t, errors.Join(w.SaveNow(t.Context(), a, []string{"out"}), w.SaveAll(t.Context(), a), w.SaveFailed(t.Context(), a)))
-			if want := level == task.FileFacts.Level; dates != want || leftOut != want || failed != want {
-				t.Errorf("level %d: dates %v, left out %v, failed %v", level, dates, leftOut, failed)
-			}
-		})
-	}
+func TestLeaderHearsOfDatesOmissionsAndFailures(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		var dates, leftOut, failed bool
+		l.recorded = func(q *transport.ResultsRequest) {
+			dates, leftOut, failed = dates || task.AnyDate(q.Files), leftOut || len(q.LeftOut) > 0, failed || q.Failed
+		}
+		w, a := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"*"}}, l.machines["a"].Attempts
+		check(t, errors.Join(a.Fetch(t.Context(), w), os.WriteFile(w.Dir+"/out", nil, 0o600), os.WriteFile(w.Dir+"/.hidden", nil, 0o600)))
+		check(t, errors.Join(w.SaveNow(t.Context(), a, []string{"out"}), w.SaveAll(t.Context(), a), w.SaveFailed(t.Context(), a)))
+		if !dates || !leftOut || !failed {
+			t.Errorf("dates %v, left out %v, failed %v; want all", dates, leftOut, failed)
+		}
+	})
 }
 
 // The leader must hear of it, because the files of an earlier failure are outdated.

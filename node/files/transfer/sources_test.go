@@ -70,15 +70,3 @@ func TestLargeFileSpreadsAmongThoseThatWantIt(t *testing.T) {
 		l.mustContactAtMost(5, "ten of a hundred")
 	})
 }
-
-func TestLargeFileSpreadsAmongEarlierReleases(t *testing.T) {
-	inClassroom(t, 16, func(t *testing.T, l *lan) {
-		for _, m := range l.machines {
-			m.old.Store(true)
-		}
-		rounds := l.spread(l.ids)
-		if rounds > 9 {
-			t.Errorf("%.1f rounds", rounds)
-		}
-	})
-}

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -72,21 +71,6 @@ func TestHardwareThreadsCountForWhatTheyGive(t *testing.T) {
 	atMost(t, "a task with many threads", newHousehold(t, full, shared).run(encode), 10.1)
 	for range 2 {
 		atMost(t, "twelve tasks", h.run(equalShards(12, 10)), 10.1)
-	}
-}
-
-func TestScoresWaitForTheLastMachine(t *testing.T) {
-	h := newHouseholdAt(t, task.Scores.Level-1, pc, nas)
-	slowdown := func() float64 { return h.s.Speeds.Core("pc") / h.s.Speeds.Core("nas") }
-	h.register(h.computer("pc"), fsm.Level, 2)
-	h.run(equalShards(40, 5))
-	if level := h.s.NeededLevel(); slowdown() != 1 || level >= task.Scores.Level {
-		t.Errorf("beside an old machine, the nas is %.1f times as slow, and the state needs level %d", slowdown(), level)
-	}
-	h.register(h.computer("nas"), fsm.Level, 2)
-	h.lead()
-	if slowdown() != nas.slowness {
-		t.Errorf("after the upgrade, the nas is %.1f times as slow", slowdown())
 	}
 }
 

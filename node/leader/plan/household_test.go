@@ -73,25 +73,17 @@ type start struct {
 }
 
 func newHousehold(t *testing.T, computers ...computer) *household {
-	return newHouseholdAt(t, fsm.Level, computers...)
-}
-
-func newHouseholdAt(t *testing.T, level int, computers ...computer) *household {
 	h := &household{board: newBoard(t), leader: computers[0].name, memory: plan.NewMemory(), chores: map[task.JobID]*chore{},
 		downloads: map[task.Fence]task.Download{}}
 	for _, c := range computers {
 		c.cores, c.probed = cmp.Or(c.cores, float64(c.slots)), cmp.Or(c.probed, c.slowness)
 		c.threads = cmp.Or(c.threads, c.cores)
 		h.computers = append(h.computers, &c)
-		h.register(&c, level, 1)
+		info := task.NodeInfo{ID: c.name, Name: string(c.name), Slots: c.slots, CPUs: c.slots, Level: fsm.Level}
+		h.apply(&fsm.RegisterNode{Info: info, Incarnation: 1})
 	}
 	h.lead()
 	return h
-}
-
-func (h *household) register(c *computer, level int, incarnation uint64) {
-	info := task.NodeInfo{ID: c.name, Name: string(c.name), Slots: c.slots, CPUs: c.slots, Level: level}
-	h.apply(&fsm.RegisterNode{Info: info, Incarnation: incarnation})
 }
 
 func equalShards(n int, seconds float64) chore {

@@ -42,9 +42,6 @@ func TestOnlyShortShardsWithoutOtherLimitsArePrefetched(t *testing.T) {
 		"at most once": {func(_ *board, st *task.StageSpec) { st.Retry.LeaseLosses = 1 }, ran(1), 4},
 		"queue limit":  {func(b *board, _ *task.StageSpec) { b.apply(&fsm.SetQueue{Name: "default", Max: new(50)}) }, ran(1), 4},
 		"another job":  {func(b *board, st *task.StageSpec) { b.submit("other", *st, 10) }, ran(1), 4},
-		"an old member": {func(b *board, _ *task.StageSpec) {
-			b.apply(&fsm.RegisterNode{Info: plantest.Node("old"), Incarnation: 1})
-		}, ran(1), 4},
 	} {
 		b := newBoard(t, task.Map([]string{"a", "b"}, func(id string) task.NodeInfo { n := plantest.Node(id); n.Level = fsm.Level; return n })...)
 		st := plantest.Stage("s", 10_000, 5000)

@@ -29,7 +29,7 @@ func TestJudgeFindsTheCopy(t *testing.T) {
 		}
 	}
 	if judge(transport.Likeness{}, nil) != eitherIsCopy {
-		t.Error("a twin of an older version decides nothing")
+		t.Error("a twin without a likeness decides nothing")
 	}
 	if judge(transport.Likeness{KnownCopy: true, Address: true}, &transport.Likeness{}) != thisIsCopy {
 		t.Error("a copy must stay one")

@@ -139,7 +139,7 @@ func (j *joiner) redeem(ctx context.Context, token string) (*join.Reply, error) 
 	j.conf.Token = token
 	reply, err := join.WithToken(ctx, j.conf)
 	if err != nil {
-		return nil, explainOldCluster(err)
+		return nil, err
 	}
 	return reply, j.self.Adopt(reply.Cluster, reply.Cert)
 }

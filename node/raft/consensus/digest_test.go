@@ -123,21 +123,6 @@ func TestLateOrAbsentMemberMakesNoTieOfAMajority(t *testing.T) {
 	})
 }
 
-// An older leader sends only its own hash.
-func TestOlderLeaderIsNoMajority(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		all := newReplicas("xx")
-		all.compare(t.Context(), 3, "")
-		own := all["b"].last.Load()
-		for _, c := range []struct{ digest, want string }{{"other", "a tied [b], b tied [a]"}, {own.Digest, ""}} {
-			err := all.Call(t.Context(), "b", transport.MethodDigest, &transport.DigestRequest{Index: own.Index, Digest: c.digest}, nil)
-			if got := all.blamedBy("b"); err != nil || got != c.want {
-				t.Errorf("got %q and %v, want %q", got, err, c.want)
-			}
-		}
-	})
-}
-
 // A copy of the state that nobody needs any more must not stay in memory.
 func TestAbandonedDigestFreesItsSnapshot(t *testing.T) {
 	d := &Digests{Ledger: testLedger(), Clock: memnet.NewClock(), Log: silent}

@@ -69,11 +69,11 @@ func Silence(x task.ExecutionID) task.LogPart {
 var maxCopiedFile = ringSize(task.MaxKeepOutputMB<<20) + logOverfull + 1<<20
 
 // Store writes parts of another machine's logs into a folder of copies. For each part it returns the size of the copied file, from which
-// the sender continues. Storing the same part twice is harmless. If packs is set, a short log that arrives whole goes into a pack.
-func (f *Folder) Store(parts []task.LogPart, packs bool) (sizes []int64, err error) {
+// the sender continues. Storing the same part twice is harmless. A short log that arrives whole goes into a pack.
+func (f *Folder) Store(parts []task.LogPart) (sizes []int64, err error) {
 	defer func() { err = cmp.Or(err, f.Flush()) }()
 	for i := range parts {
-		size, err := f.store(&parts[i], packs)
+		size, err := f.store(&parts[i])
 		if err != nil {
 			return nil, err
 		}
@@ -82,7 +82,7 @@ func (f *Folder) Store(parts []task.LogPart, packs bool) (sizes []int64, err err
 	return sizes, nil
 }
 
-func (f *Folder) store(p *task.LogPart, packs bool) (size int64, err error) {
+func (f *Folder) store(p *task.LogPart) (size int64, err error) {
 	if !isValid(p) {
 		return 0, fmt.Errorf("store a part of the log of attempt %q: %w", p.Execution, task.ErrInvalid)
 	}
@@ -92,7 +92,7 @@ func (f *Folder) store(p *task.LogPart, packs bool) (size int64, err error) {
 	switch have := f.short(p.Execution); {
 	case bytes.HasPrefix(have, p.Data):
 		return int64(len(have)), nil
-	case packs && isOfTask(p.Execution) && isWholeShortLog(p.Data):
+	case isOfTask(p.Execution) && isWholeShortLog(p.Data):
 		f.Add(p.Execution, bytes.Clone(p.Data))
 		return int64(len(p.Data)), nil
 	case have != nil: // it would hide the new log

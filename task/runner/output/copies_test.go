@@ -13,7 +13,7 @@ import (
 )
 
 func storeOne(dir string, p task.LogPart) (size int64, err error) {
-	sizes, err := folder(dir).Store([]task.LogPart{p}, true)
+	sizes, err := folder(dir).Store([]task.LogPart{p})
 	if err != nil {
 		return 0, err
 	}

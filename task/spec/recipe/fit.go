@@ -9,18 +9,6 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
-// videoFeature came with level 7, and film with level 6. It is no row of task.Features: a leader of level 6 accepts any command, so
-// Apply must accept it too.
-var videoFeature = task.Feature{Key: "the recipe video (unlike film)", Level: 7}
-
-// Needs returns the feature with the highest level that a job uses. Unlike Spec.Newest, it knows what the commands of recipes need.
-func Needs(spec *task.Spec) task.Feature {
-	if newest := spec.Newest(); !callsVideo(spec) || isFilm(spec) || newest.Level > videoFeature.Level {
-		return newest
-	}
-	return videoFeature
-}
-
 func callsVideo(spec *task.Spec) bool {
 	return slices.ContainsFunc(spec.Stages, func(st task.StageSpec) bool { return videoStep(&st) != "" })
 }
@@ -33,18 +21,10 @@ func videoStep(st *task.StageSpec) string {
 	return ""
 }
 
-// isFilm goes by the parameters, because --set can change the name.
-func isFilm(spec *task.Spec) bool {
-	return spec.BuiltIn && callsVideo(spec) && !slices.ContainsFunc(spec.Params, func(p task.Param) bool { return p.Name == "compatible" })
-}
-
-// Fit lets film and blender run in a cluster that a member with 0.5.0 holds at level 6, so that its schedules go on during an upgrade. It
-// removes the keys on_slow and weights, which only make a job faster. It changes neither other jobs nor one that got such a key by --set:
-// the cluster refuses those, and says what to upgrade.
-//
-// The commands of film need no level: the old member gets no work (task.TooOld), and every other one has them.
-func Fit(spec *task.Spec, level int) {
-	if !spec.BuiltIn || level >= task.Speeds.Level || Needs(spec).Key == videoFeature.Key {
+// FitForUpdate lets today's film or blender update a stored job from before the keys on_slow and weights, which an update cannot add. It
+// removes these keys, which only make a job faster. It changes neither other jobs nor one that got such a key by --set.
+func FitForUpdate(spec, stored *task.Spec) {
+	if !spec.BuiltIn || stored.Newest().Level >= task.Speeds.Level {
 		return
 	}
 	from := origin.Of(spec)
