@@ -258,11 +258,10 @@ func TestARepeatedSubmitIsOneJob(t *testing.T) {
 func TestSubmitReportsLedgerRefusal(t *testing.T) {
 	c := newCluster(t)
 	// Each job is valid, but together they fill the ledger.
-	const big = "name: big\nshards: 1000000\nrun: echo\n"
-	for range 7 {
-		c.submit(big)
+	for range 10 {
+		c.submit("name: big\nshards: 1000000\nrun: echo\n")
 	}
-	c.ask("POST", "/v1/jobs", big).problem(413, "too_large", "ledger is full")
+	c.ask("POST", "/v1/jobs", hello).problem(413, "too_large", "ledger is full")
 }
 
 // The server refuses a one-time schedule whose time has passed, but accepts a retry shortly after that time.

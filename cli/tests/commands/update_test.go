@@ -163,10 +163,9 @@ func TestFilmWithoutHintsKeepsItsKeyAndIsUpdated(t *testing.T) {
 		return &b.api.jobs[len(b.api.jobs)-1].spec
 	}
 	stored := submit()
-	for i := range stored.Stages {
-		stored.Stages[i].Headings = nil
-	}
+	stored.BuiltIn = true
 	recipe.FitForUpdate(stored, &task.Spec{}) // as a cluster of level 6 has stored it
+	stored.BuiltIn = false
 	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
 	if newest := stored.Newest(); newest.Level != 6 {
 		t.Errorf("the stored job needs %+v, want level 6", newest)
