@@ -83,8 +83,8 @@ func (a *Alerts) Find(rule string, about task.Subject) *Alert {
 
 // find returns the index of the newest alert with the given rule and subject, or -1.
 func (a *Alerts) find(rule string, about task.Subject) int {
-	for i, al := range slices.Backward(a.List) {
-		if al.Rule == rule && al.Subject == about {
+	for i := len(a.List) - 1; i >= 0; i-- {
+		if a.List[i].Rule == rule && a.List[i].Subject == about {
 			return i
 		}
 	}

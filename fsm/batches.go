@@ -37,9 +37,6 @@ type Next struct {
 	Step  task.Step
 }
 
-// Needs returns task.NextItem.
-func (*Next) Needs() task.Feature { return task.NextItem }
-
 // apply finishes the current item, if any, and makes Step.Position the current one. The result has that item and the shard's range. A repeated
 // request, or one for the end of the range, changes nothing and sets Result.Existed.
 func (c *Next) apply(s *State) Result {
@@ -419,22 +416,6 @@ func (sh *Shard) Printed() *task.Printed {
 	return sh.Extra.Printed
 }
 
-// batchLevel returns the level that members need to store the job's Stage.GaveUp and Extra.Printed, or 0 if neither is set.
-func (j *Job) batchLevel() (level int) {
-	for i := range j.Stages {
-		st := &j.Stages[i]
-		if st.GaveUp {
-			level = max(level, sampling.Level)
-		}
-		for k := 0; st.Asked && k < st.Len(); k++ {
-			if st.At(k).Printed() != nil {
-				level = max(level, task.ItemOutput.Level)
-			}
-		}
-	}
-	return level
-}
-
 // usesPositions reports whether a stage of the job stores something that needs task.NextItem.
 func (j *Job) usesPositions() bool {
 	for i := range min(len(j.Stages), len(j.Spec.Stages)) {
@@ -455,12 +436,6 @@ func (j *Job) usesPositions() bool {
 //
 // A failed batch that got all its items at once is bisected until the bad item is alone. If nothing in a long list has succeeded, single items
 // are tried as a sample, to notice early that the command fails for nearly every item.
-
-// sampling is the feature that a stage without any success tries single items. At exactly this level, it stops if they all fail.
-var sampling = task.Feature{Level: 7}
-
-// tryingEveryItem is the feature that a failed sample does not stop the stage, because the few good items of a list may be the ones that matter.
-var tryingEveryItem = task.Feature{Level: 8}
 
 // These numbers change what Apply does, so they are fixed.
 const (
@@ -624,17 +599,9 @@ const changedReason = "the file has changed during a batch that failed; a retry 
 // ChangedByBatch reports whether the shard has failed because a failed batch has changed its file. It may have no attempt of its own.
 func (sh *Shard) ChangedByBatch() bool { return sh.extra().ChangedByBatch }
 
-// namingFailedBatches is the feature of Shard.FailedBatch.
-var namingFailedBatches = task.Feature{Level: 12}
-
 // FailedBatch returns the original range of the shard's failed attempt, if some of those items have since been split off into other shards.
 // Otherwise it returns nil.
 func (sh *Shard) FailedBatch() *task.ShardRange { return sh.extra().FailedBatch }
-
-// storesFailedBatches reports whether a shard of the job needs the feature namingFailedBatches.
-func (j *Job) storesFailedBatches() bool {
-	return j.hasShard(func(sh *Shard) bool { return sh.FailedBatch() != nil })
-}
 
 // changedItems returns the positions of the items that must fail because the failed batch has changed their files. They are the reported
 // positions within the shard's range, sorted and without duplicates. It returns nil if the batch would not be bisected, or if its stage allows

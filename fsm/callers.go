@@ -2,8 +2,6 @@ package fsm
 
 import (
 	"strings"
-
-	"lanjobs/task"
 )
 
 // This file tracks the jobs that are tied to their caller: the process `lanjobs run --attach` that has submitted them. The ledger does not know
@@ -11,9 +9,6 @@ import (
 
 // CallerPrefix begins the request id of a submit whose job is tied to its caller.
 const CallerPrefix = "lanjobs-caller."
-
-// Tying is the feature of jobs that are tied to their caller.
-var Tying = task.Feature{Level: 14}
 
 // Tied returns the sequence numbers of the unfinished jobs that are tied to their caller, oldest first. The list must not be changed.
 func (js *Jobs) Tied() []int { return js.tied }

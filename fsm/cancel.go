@@ -21,14 +21,6 @@ type CancelJob struct {
 	Automatic bool `wire:"later"`
 }
 
-// Needs returns task.CancelledFiles for an automatic cancel, and otherwise the zero Feature.
-func (c *CancelJob) Needs() task.Feature {
-	if c.Automatic {
-		return task.CancelledFiles
-	}
-	return task.Feature{}
-}
-
 // apply cancels the pending shards and marks the running ones to be stopped. A second cancel stops the job's cleanup stages if only they are
 // left, and otherwise can only shorten the grace period.
 func (c *CancelJob) apply(s *State) Result {
@@ -55,9 +47,6 @@ func (c *CancelJob) apply(s *State) Result {
 	e.cancel(cancellation{kind: task.EventJobCancel, reason: reason, by: by, grace: clampDuration(c.Grace), keepsFiles: !c.Automatic})
 	return Result{Job: j.ID}
 }
-
-// namingWhoCancelled is the level from which the ledger stores Job.CancelledBy.
-var namingWhoCancelled = task.Feature{Level: 12}
 
 // cancellation says why and how a job is stopped.
 type cancellation struct {
@@ -141,9 +130,6 @@ type Cancel struct {
 
 // cancelWeight is the number of bytes counted for a Cancel, without its text.
 const cancelWeight = 32
-
-// Needs returns task.CancellingTasks.
-func (*CancelShards) Needs() task.Feature { return task.CancellingTasks }
 
 // apply fails the named shards that are pending, and marks the leased ones to be stopped. Result.Existed is true if nothing has changed.
 func (c *CancelShards) apply(s *State) Result {
@@ -364,12 +350,6 @@ func (j *Job) BestOutcome(stage int) (most, needed int64) {
 	return total - lost, j.Spec.Stages[stage].Success.Needed(total - exempt)
 }
 
-// storesCancels reports whether the job has something that needs task.CancellingTasks or task.CancelledFiles.
-func (j *Job) storesCancels() bool {
-	isMarked := func(sh *Shard) bool { return sh.WasCancelled() || sh.extra().Coming != nil }
-	return j.KeepsFiles || j.hasShard(isMarked)
-}
-
 // Keeping the files of cancelled attempts.
 //
 // The worker first reports the end of the attempt, so that no cleanup, lock or slot waits for the copy. The ledger records that files are coming,
@@ -512,9 +492,6 @@ type KeepFiles struct {
 	Problem string // why the machine could not store all files, or ""
 }
 
-// Needs returns task.CancelledFiles.
-func (*KeepFiles) Needs() task.Feature { return task.CancelledFiles }
-
 // apply adds the files and ends the wait for them. Files that exceed a limit are dropped, and the attempt's record says why.
 func (c *KeepFiles) apply(s *State) Result {
 	if problem := checkResultFiles(c.Files, nil); problem != nil {
@@ -614,9 +591,6 @@ func (e shardEdit) noteFilesNotKept(fence task.Fence, problem string) {
 }
 
 // Shortening the grace period.
-
-// shorteningGrace is the level from which a second cancel with a shorter grace period replaces that of the first.
-var shorteningGrace = task.Feature{Level: 13}
 
 // shortenGrace handles another cancel of a job whose tasks are still stopping. It changes nothing unless the command has a shorter grace period,
 // so that repeating a cancel does not cut short a task that is saving its work.

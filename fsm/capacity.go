@@ -30,9 +30,6 @@ const (
 	itemSize  = 16
 )
 
-// bounding is the level that Entry.Bound needs.
-var bounding = task.Feature{Level: 6}
-
 // Size returns the ledger's size in bytes. It excludes PreviousResults, which are a cache that only uses the space left over.
 func (s *State) Size() int64 {
 	js := &s.Jobs
@@ -76,7 +73,7 @@ func newJobSize(spec *task.Spec) (size int64) {
 }
 
 // BoundFor returns the value of Entry.Bound for an entry with these commands: Bound, or 0 for no bound. It is 0 while the ledger stays below half
-// of Bound, so that versions without bounds can apply the entry, and also while a member runs such a version.
+// of Bound, because the entry then needs no eviction.
 func (s *State) BoundFor(commands []Command) int64 {
 	size := s.Size() + s.Jobs.previousSize
 	for _, c := range commands {
@@ -89,7 +86,7 @@ func (s *State) BoundFor(commands []Command) int64 {
 			}
 		}
 	}
-	if size < Bound/2 || s.Nodes.Unsupported(bounding) != nil {
+	if size < Bound/2 {
 		return 0
 	}
 	return Bound
@@ -215,9 +212,6 @@ func (s *State) evictFinishedJobs() (deleted []task.JobID) {
 	}
 	return deleted
 }
-
-// pruningEvictions is the level from which evictFinishedJobs uses pruneEvictions.
-var pruningEvictions = task.Feature{Level: 7}
 
 // pruneEvictions returns the eviction candidates that are really needed to free the given bytes, and modifies jobs in place. It is greedy: it
 // spares the smallest jobs first, so that many jobs stay. Among jobs of equal size, it spares the last of the list first.

@@ -149,16 +149,12 @@ func TestFailuresThatFillTheLedgerPauseTheirJob(t *testing.T) {
 	}
 }
 
-// Older versions can apply the entries of a cluster that is far from the bound.
-func TestOnlyALargeLedgerOfNewMembersHasABound(t *testing.T) {
+func TestOnlyALargeLedgerHasABound(t *testing.T) {
 	s, spec := New(), &task.Spec{Stages: []task.StageSpec{stage("main", task.MaxShards)}}
 	one := []Command{new(NewSubmitJob(spec, nil, nil))}
 	commit(t, s, nodeAt("a", 1, Level))
 	if s.BoundFor(one) != 0 || s.BoundFor(slices.Repeat(one, 5)) != Bound {
 		t.Error("want a bound for five jobs of a million shards, and none for one")
-	}
-	if commit(t, s, nodeAt("old", 1, 5)); s.BoundFor(slices.Repeat(one, 5)) != 0 {
-		t.Error("an old member gets an entry that it cannot apply")
 	}
 }
 

@@ -28,26 +28,6 @@ type Checkpoint struct {
 	AfterStop bool `wire:"later"` // the task has saved it after it was told to stop
 }
 
-// Needs returns the newest feature that the command's optional fields use, or the zero Feature if it has only Data.
-func (c *Checkpoint) Needs() task.Feature {
-	if c.Files.HasAbsoluteLinks() {
-		return task.AbsoluteLinks
-	}
-	if c.AfterStop {
-		return task.EarlierCheckpoints
-	}
-	if needsRevivedFiles(c.Files) {
-		return task.RevivedFiles
-	}
-	if needsWholeCheckpoints(c.Files, c.Unsaved) {
-		return task.WholeCheckpoints
-	}
-	if len(c.Output) > 0 || c.Files != nil || c.Unsaved != (task.Unsaved{}) {
-		return task.Checkpointing
-	}
-	return task.Feature{}
-}
-
 // apply accepts a new checkpoint or a duplicate of the latest one. It refuses older ones, because the network may reorder requests.
 func (c *Checkpoint) apply(s *State) Result {
 	if problem := c.check(); problem != nil {
@@ -185,23 +165,6 @@ func checkpointFilesWeight(set *task.CheckpointFiles) int64 {
 func needsWholeCheckpoints(set *task.CheckpointFiles, unsaved task.Unsaved) bool {
 	hasLinks := set != nil && len(set.Links) > 0
 	return hasLinks || unsaved.Kind == task.UnsavedJournal
-}
-
-// storesWholeCheckpoint reports whether the shard's checkpoint needs task.WholeCheckpoints.
-func (sh *Shard) storesWholeCheckpoint() bool {
-	return needsWholeCheckpoints(sh.CheckpointFiles(), sh.extra().Unsaved)
-}
-
-// storesCheckpointing reports whether a job has something that needs task.Checkpointing, apart from its spec.
-func (j *Job) storesCheckpointing() bool {
-	has := func(sh *Shard) bool {
-		x := sh.extra()
-		return len(x.Checkpoint.Output) > 0 || x.CheckpointFiles != nil || x.Unsaved != task.Unsaved{} || x.ResumedWithout || x.SavedAt != 0
-	}
-	if j.hasShard(has) {
-		return true
-	}
-	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnsaved || w.Kind == WarnCheckpointFile })
 }
 
 // Falling back to an earlier checkpoint.
@@ -350,9 +313,6 @@ func (c *EarlierCheckpoint) weight() int64 {
 	return int64(len(c.Data)+len(c.Output)+len(c.Unsaved.File)) + checkpointFilesWeight(c.Files)
 }
 
-// storesEarlierCheckpoint reports whether the shard needs task.EarlierCheckpoints.
-func (sh *Shard) storesEarlierCheckpoint() bool { return sh.extra().Earlier != nil }
-
 // Revived files.
 //
 // A task may delete a half-written file when it is told to stop, but its checkpoint brings that file back. The ledger marks such files as
@@ -418,9 +378,6 @@ func needsRevivedFiles(set *task.CheckpointFiles) bool {
 	return set != nil && len(set.Open)+len(set.Revived) > 0
 }
 
-// storesRevivedFiles reports whether the shard's checkpoint needs task.RevivedFiles.
-func (sh *Shard) storesRevivedFiles() bool { return needsRevivedFiles(sh.CheckpointFiles()) }
-
 // Unsaved work.
 //
 // These warnings are about work that a task believes its checkpoint has saved, although its next attempt would not get it.
@@ -475,9 +432,6 @@ type NoteCheckpointFile struct {
 	Fence task.Fence
 }
 
-// Needs returns task.Checkpointing.
-func (*NoteCheckpointFile) Needs() task.Feature { return task.Checkpointing }
-
 // apply adds the warning, unless the shard has a checkpoint.
 func (c *NoteCheckpointFile) apply(s *State) Result {
 	e, problem := s.editWithFence(c.Ref, c.Fence, "note about the checkpoint file")
@@ -510,11 +464,6 @@ var warningOfObstacle = map[task.ObstacleKind]WarningKind{
 // IsAboutSaving reports whether a warning says that checkpoint_files are not saved.
 func (w Warning) IsAboutSaving() bool { return slices.Contains(savingWarnings, w.Kind) }
 
-// storesSavingWarnings reports whether the job has a warning that needs task.AutoSaving.
-func (j *Job) storesSavingWarnings() bool {
-	return slices.ContainsFunc(j.Warnings, Warning.IsAboutSaving)
-}
-
 // dropSavingWarnings removes the stage's warnings that checkpoint_files are not saved.
 func (e stageEdit) dropSavingWarnings() {
 	for _, kind := range savingWarnings {
@@ -544,9 +493,6 @@ type NoteObstacle struct {
 	Fence    task.Fence
 	Obstacle task.Obstacle
 }
-
-// Needs returns task.AutoSaving.
-func (*NoteObstacle) Needs() task.Feature { return task.AutoSaving }
 
 // maxObstacleDetail bounds Warning.Name for an obstacle, because warnings do not count toward the weight of a job.
 const maxObstacleDetail = 300

@@ -8,9 +8,6 @@ import (
 
 // This file has the rules for cleanup stages: when they open, what a cancel does to them, and what a retry repeats after them.
 
-// orderlyCleanup is the feature that a stage also waits for its indirect dependencies, and that a first cancel never skips a cleanup stage.
-var orderlyCleanup = task.Feature{Level: 8}
-
 // IsCleanup reports whether a stage is a cleanup stage, which runs even after its job is cancelled or times out. Such a stage depends on other
 // stages and has `when: always` or `when: failure`.
 func (j *Job) IsCleanup(stage int) bool {

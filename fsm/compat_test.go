@@ -229,6 +229,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.onlyVoter()
 	later.unwatched(apply)
 	later.bound(apply)
+	later.raisedLevel()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)

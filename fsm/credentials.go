@@ -100,9 +100,6 @@ type ShortenToken struct {
 	Until task.Millis // in cluster uptime (State.Uptime)
 }
 
-// Needs returns the level that the command needs.
-func (*ShortenToken) Needs() task.Feature { return task.Feature{Level: 6} }
-
 func (c *ShortenToken) apply(s *State) Result {
 	if i := slices.IndexFunc(s.Tokens, func(t *JoinToken) bool { return t.ID == c.ID }); i >= 0 {
 		s.Tokens = withUpdated(s.Tokens, i, func(t *JoinToken) { t.Until = min(t.Until, max(c.Until, 0)) })

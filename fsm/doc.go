@@ -23,7 +23,8 @@
 //	state.go          State, and Apply, which runs the commands of a log entry
 //	entry.go          the encoding of log entries, and the table of all commands
 //	events.go         the audit events that an entry produces
-//	level.go          feature levels: which version can apply an entry or read a snapshot
+//	level.go          the cluster's feature level, and when a leader may raise it
+//	oldlevels.go      what the levels 1 to 14 allow, so that their logs replay unchanged
 //	snapshot.go       the encoding of the whole state
 //	check.go          the consistency checks of the state
 //	limits.go         hard limits on input, and the memory estimates of records
@@ -129,6 +130,6 @@
 // # Versions
 //
 // Members of different versions work together, so all must compute the same bytes from the same log. Add a new field at the end of its
-// record, write it only when it is not zero, and set it only by a command of a higher Level. The leader uses such a command once all members
-// have that level. testdata/compat holds a log and a snapshot of each level, which must always produce the same state.
+// record, write it only when it is not zero, and set it only by a command of a higher Level. The leader uses such a command once it
+// has stated that level (RaiseLevel). testdata/compat holds a log and a snapshot of each level, which must always produce the same state.
 package fsm

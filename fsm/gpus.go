@@ -130,12 +130,3 @@ func hasLabel(labels []task.KV, name string) bool {
 	_, has := task.Lookup(labels)(name)
 	return has
 }
-
-// gpuLevel returns the lowest level that can store the nodes' GPUs and the queues' per-machine limits.
-func (s *State) gpuLevel() int {
-	if slices.ContainsFunc(s.Nodes.list, func(n *Node) bool { return n.GPULabel || n.Info.TellsOfGPUs() }) ||
-		slices.ContainsFunc(s.Queues, func(q *Queue) bool { return q.PerMachine != 0 }) {
-		return task.GPUs.Level
-	}
-	return task.FirstLevel
-}

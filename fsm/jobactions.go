@@ -101,14 +101,6 @@ type SetJob struct {
 	RequestID task.RequestID
 }
 
-// Needs returns the level that the command needs.
-func (c *SetJob) Needs() task.Feature {
-	if c.Action == JobSeen {
-		return task.Feature{Level: 4}
-	}
-	return task.Feature{}
-}
-
 // apply performs the action. Result.Existed is true for a duplicate request, and if the job already has that pause state or priority.
 func (c *SetJob) apply(s *State) Result {
 	j, done := s.jobForRequest(c.Job, c.RequestID)
@@ -171,14 +163,6 @@ type ExpireJob struct {
 	Job task.JobID
 	// SetupOf, if set, names a stage whose setup script works on no machine. The command then ends that stage instead.
 	SetupOf string `wire:"later"`
-}
-
-// Needs returns what the command needs of all members.
-func (c *ExpireJob) Needs() task.Feature {
-	if c.SetupOf != "" {
-		return task.Feature{Key: "setup", Level: 4}
-	}
-	return task.Feature{}
 }
 
 // apply stops the job if its time limit has passed, or ends the stage SetupOf.

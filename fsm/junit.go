@@ -56,8 +56,3 @@ func (st *Stage) Reports() (all []task.File) {
 	}
 	return all
 }
-
-// storesReports reports whether a shard of the job stores something that needs task.Reporting.
-func (j *Job) storesReports() bool {
-	return j.hasShard(func(sh *Shard) bool { return sh.extra().reportCount() > 0 })
-}

@@ -78,6 +78,82 @@ func TestEntriesAndSnapshotsNameTheLowestLevelThatReadsThem(t *testing.T) {
 	}
 }
 
+// raisedLevel states the level, and adds the registration of an old program, which is refused from then on.
+func (w laterWork) raisedLevel() {
+	w.must(&RaiseLevel{Level: Level})
+	n := w.s.Nodes.Members()[0]
+	if w.apply(nodeAt(string(n.Info.ID), n.Incarnation+1, task.OldestLevel))[0].Err == nil {
+		w.t.Fatal("a member has gone back to the release before")
+	}
+}
+
+// stateWith returns the state after some commands, which pass through the encoding of the log.
+func stateWith(t *testing.T, commands ...Command) *State {
+	t.Helper()
+	s := New()
+	for _, c := range commands {
+		results, _, err := s.Apply(s.Index+1, (&Entry{Commands: []Command{c}}).Encode())
+		if err != nil || results[0].Err != nil {
+			t.Fatalf("%T: %v %v", c, err, results)
+		}
+	}
+	return s
+}
+
+func TestStatedLevelNeverFalls(t *testing.T) {
+	s := stateWith(t, nodeAt("new", 1, Level), nodeAt("elder", 1, task.FirstLevel), &RaiseLevel{Level: Level}, laterJob())
+	var snapshot bytes.Buffer
+	if err := s.Snapshot().Write(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := Decode(snapshot.Bytes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, s := range map[string]*State{"the log": s, "its snapshot": restored} {
+		results, _ := s.ApplyEntry(s.Index+1, &Entry{Commands: []Command{nodeAt("new", 2, task.OldestLevel), &RaiseLevel{Level: task.OldestLevel}}})
+		if results[0].Err == nil || results[1].Err == nil {
+			t.Errorf("after %s, a downgrade got %v and a lower level %v; want two refusals", name, results[0].Err, results[1].Err)
+		}
+		if s.Nodes.Level() != Level || s.NeededLevel() != Level || s.Nodes.HoldingBack() != nil {
+			t.Errorf("after %s, the cluster has level %d and needs %d, want %d", name, s.Nodes.Level(), s.NeededLevel(), Level)
+		}
+		if !s.Nodes.TooOld(task.OldestLevel) || s.Nodes.TooOld(Level) {
+			t.Errorf("after %s, exactly the programs below level %d must be too old", name, Level)
+		}
+	}
+}
+
+func TestProgramStopsWhereTheLevelRisesAboveItsOwn(t *testing.T) {
+	_, _, err := New().Apply(1, (&Entry{Commands: []Command{&RaiseLevel{Level: Level + 1}}}).Encode())
+	if !errors.Is(err, ErrUnknownCommand) {
+		t.Errorf("got %v, want %v", err, ErrUnknownCommand)
+	}
+}
+
+func TestOnlyTheReleaseBeforeKeepsTheLevel(t *testing.T) {
+	upgraded, before, tooOld := nodeAt("a", 1, Level), nodeAt("b", 1, task.OldestLevel), nodeAt("c", 1, task.OldestLevel-1)
+	sleeps := &SetOnline{Node: "b"}
+	for name, c := range map[string]struct {
+		history            []Command
+		mayRaise, heldBack bool
+	}{
+		"no member yet":                             {nil, false, false},
+		"all are upgraded":                          {[]Command{upgraded}, true, false},
+		"the level has risen":                       {[]Command{upgraded, &RaiseLevel{Level: Level}}, false, false},
+		"one has the release before":                {[]Command{upgraded, before}, false, false},
+		"one has the release before, and sleeps":    {[]Command{upgraded, before, sleeps}, false, false},
+		"one is too old":                            {[]Command{upgraded, tooOld}, true, true},
+		"three versions":                            {[]Command{upgraded, before, tooOld}, false, true},
+		"three versions, and the middle one sleeps": {[]Command{upgraded, before, tooOld, sleeps}, true, true},
+	} {
+		nodes := stateWith(t, c.history...).Nodes
+		if mayRaise, heldBack := nodes.MayRaiseLevel(), nodes.HoldingBack() != nil; mayRaise != c.mayRaise || heldBack != c.heldBack {
+			t.Errorf("%s: may raise %v and held back %v, want %v and %v", name, mayRaise, heldBack, c.mayRaise, c.heldBack)
+		}
+	}
+}
+
 func TestNoFeatureHasARetiredOrFutureLevel(t *testing.T) {
 	for _, f := range append([]task.Feature{{Key: "fsm.Level", Level: Level}}, task.Features...) {
 		if task.RetiredLevel(f.Level) || f.Level < task.FirstLevel || f.Level > Level {

@@ -180,9 +180,6 @@ func (c *FinishNotification) apply(s *State) Result {
 	return Result{}
 }
 
-// separateChannels is the level from which each channel has its own limit, and the ledger records dropped messages.
-var separateChannels = task.Feature{Level: 12}
-
 // Limits on the queued messages about the ends of jobs. A message above the limit is dropped. Messages about alerts need no limit,
 // because each group of alerts has only one at a time.
 const (

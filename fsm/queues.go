@@ -162,14 +162,6 @@ type SetQueue struct {
 	PerMachine *int `wire:"later"`
 }
 
-// Needs returns the level that the command needs.
-func (c *SetQueue) Needs() task.Feature {
-	if c.PerMachine != nil {
-		return task.PerMachine
-	}
-	return task.Feature{}
-}
-
 // apply creates, changes or removes a queue. A lower limit stops no running attempt; it only delays new ones.
 func (c *SetQueue) apply(s *State) Result {
 	if !validID(c.Name) || len(c.RequestID) > maxIDLength {

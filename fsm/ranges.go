@@ -20,14 +20,6 @@ type Cursor struct {
 	Timed     bool `wire:"later"` // record the attempt's Pace
 }
 
-// Needs returns task.NextItem if the command records a Pace.
-func (c *Cursor) Needs() task.Feature {
-	if c.Timed {
-		return task.NextItem
-	}
-	return task.Feature{}
-}
-
 // apply records how far a task has come in its range of numbers. If a split was requested, the second half of the remaining range becomes a
 // new shard, and the result tells the task its new end.
 //

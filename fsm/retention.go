@@ -16,14 +16,6 @@ type CollectJobs struct {
 	Chosen bool
 }
 
-// Needs returns the level that the command needs.
-func (c *CollectJobs) Needs() task.Feature {
-	if c.Chosen {
-		return task.Feature{Level: 4}
-	}
-	return task.Feature{}
-}
-
 // apply deletes the named jobs, after checking again that each may be deleted.
 func (c *CollectJobs) apply(s *State) Result {
 	surplus := s.Jobs.evictionCutoff(s.Uptime)
@@ -58,7 +50,7 @@ func (js *Jobs) finishedOverLimit() int { return len(js.at) - js.live - task.Max
 func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
 	// The table spans all sequence numbers from the oldest stored job on, so near the table's limit the oldest jobs must go first.
-	if js.finishedOverLimit() <= 0 || s.Nodes.Unsupported(c.Needs()) != nil || js.table.Span() > maxJobSpan/2 {
+	if js.finishedOverLimit() <= 0 || js.table.Span() > maxJobSpan/2 {
 		return &CollectJobs{Jobs: js.Collectable(uptime, n)}
 	}
 	left, share, extra := js.fairShare()
@@ -164,9 +156,6 @@ type RemoveJob struct {
 	By        string
 	RequestID task.RequestID
 }
-
-// Needs returns the level that the command needs.
-func (*RemoveJob) Needs() task.Feature { return task.Removal }
 
 func (c *RemoveJob) apply(s *State) Result {
 	if id := s.RemovedBy(c.RequestID); id != "" {

@@ -25,16 +25,14 @@ func TestNameWithTheMostFinishedJobsIsEvictedFirst(t *testing.T) {
 	tier.Slow(t)
 	for _, c := range []struct {
 		name            string
-		level           int
 		fresh           bool // the frequent jobs are too new to be deleted
 		nightly, minute int
 	}{
-		{"upgraded", Level, false, 30, task.MaxFinishedJobs - 30},
-		{"a burst", Level, true, 30, task.MaxFinishedJobs + 500},
-		{"an old machine would not agree", task.FirstLevel, false, 0, task.MaxFinishedJobs},
+		{"all are old enough", false, 30, task.MaxFinishedJobs - 30},
+		{"a burst", true, 30, task.MaxFinishedJobs + 500},
 	} {
 		l := newLedger(t)
-		l.ok(0, nodeAt("a", 1, c.level))
+		l.ok(0, nodeAt("a", 1, Level))
 		l.ended("nightly", 30)
 		l.idle(task.Hour)
 		if l.ended("minute", task.MaxFinishedJobs+500); !c.fresh {

@@ -304,8 +304,3 @@ func (e shardEdit) restore(kept Shard, numbers map[int]int) {
 		e.s.Keys.add(key, e.j.ID, e.s.Uptime, e.j.Spec.KeyWindow)
 	}
 }
-
-// storesKept reports whether the job has something that needs task.KeepFinished.
-func (j *Job) storesKept() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Kept)+len(st.Places) > 0 })
-}

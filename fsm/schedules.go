@@ -294,12 +294,3 @@ func (c *SetSchedule) apply(s *State) Result {
 	}
 	return Result{Schedule: sc.Name}
 }
-
-// level returns the lowest level that can store the schedule. A queued run keeps its After field even if the schedule has since been changed to
-// run by time.
-func (sc *Schedule) level() int {
-	if sc.Waiting != nil && sc.Waiting.After != "" {
-		return max(sc.Spec.newestFeature.Level, task.After.Level)
-	}
-	return sc.Spec.newestFeature.Level
-}

@@ -194,9 +194,6 @@ func (g *skipGroup) flush(e stageEdit) {
 // shard has also run those items. If that job ends before it has finished them, they are stored with the shard's key as its backlog. The next job
 // that skips the shard takes them over.
 
-// keepingBacklogs is the feature that keys have backlogs, and that a shards.from stage succeeds if all shards before it were skipped.
-var keepingBacklogs = task.Feature{Level: 11}
-
 // backlog holds the lines of a shard's output that a later stage has not finished. Each line is an item of that stage. An empty backlog is kept,
 // so that a retry of an old job does not repeat the lines.
 type backlog struct {
@@ -244,19 +241,6 @@ func (ks *Keys) setBacklog(key string, b backlog) {
 	others := slices.DeleteFunc(slices.Clone(record.Backlogs.all()), func(old backlog) bool { return old.Stage == b.Stage })
 	record.Backlogs = &backlogs{append(others, b)}
 	ks.weight += record.weight()
-}
-
-// level returns the level that the backlogs of the keys need, or 0.
-func (ks *Keys) level() (level int) {
-	for _, record := range ks.table.Each {
-		if record.Backlogs != nil {
-			level = keepingBacklogs.Level
-		}
-		if slices.ContainsFunc(record.Backlogs.all(), func(b backlog) bool { return len(b.Exemptions) > 0 }) {
-			return exemptingItems.Level
-		}
-	}
-	return level
 }
 
 // takeBacklog appends the lines of a skipped shard's backlog to list, the items of this stage, and makes this job the backlog's owner. It does
@@ -449,9 +433,6 @@ func (j *Job) itemsOfShard(stage, shard int) []string {
 // Exemptions keep a failure that success.at_least has tolerated from failing later jobs. The item stays in the backlog of its key and runs again,
 // but is exempt: it counts only if it succeeds. Otherwise one dead link among two new ones would fail every night's job.
 
-// exemptingItems is the feature that backlogs and stages store exemptions.
-var exemptingItems = task.Feature{Level: 12}
-
 // exemption says which failures of an item do not count against success.at_least. Each value includes the one before. The numbers are stored.
 type exemption uint8
 
@@ -611,9 +592,4 @@ func (f *exemptionFinder) byShard(j *Job, stage int) []exemption {
 		}
 	}
 	return earned
-}
-
-// storesExemptions reports whether the job has something that needs exemptingItems.
-func (j *Job) storesExemptions() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return len(st.Exemptions) > 0 })
 }

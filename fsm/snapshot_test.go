@@ -19,6 +19,7 @@ var notStored = map[string]string{
 	"State.bound": "only used while an entry is applied", "Jobs.stages": "a count", "Jobs.extras": "a count", "Job.extras": "a count", "Spec.size": "derived from the spec",
 	"State.audit":     "only used while an entry is applied",
 	"Stage.cancelled": "counted from the shards",
+	"Nodes.stated":    "the format in the header",
 	"Nodes.at":        "an index",
 	"Jobs.at":         "an index", "Jobs.byKey": "an index", "Jobs.byRequest": "an index", "Jobs.expiries": "rebuilt from the jobs",
 	"Jobs.live": "a count", "Jobs.shards": "a count", "Jobs.weight": "a sum", "Jobs.previousSize": "a sum", "Jobs.tied": "an index",

@@ -393,9 +393,6 @@ type PutSpecPart struct {
 	Data   []byte
 }
 
-// Needs returns the level that the command needs.
-func (*PutSpecPart) Needs() task.Feature { return task.LongList }
-
 func (c *PutSpecPart) apply(s *State) Result {
 	if c.Offset == 0 {
 		s.parts = specParts{}

@@ -12,17 +12,6 @@ import (
 // NoteSpeeds stores what the leader has learned about the speed of machines, links and stages. Apply never reads these numbers.
 type NoteSpeeds struct{ News speed.Book }
 
-// Needs returns the level that the command needs.
-func (c *NoteSpeeds) Needs() task.Feature { return featureOfSpeeds(c.News) }
-
-// featureOfSpeeds returns the feature that storing the speed records in b needs.
-func featureOfSpeeds(b speed.Book) task.Feature {
-	if b.HasScores() || b.HasPlaces() {
-		return task.Scores
-	}
-	return task.Speeds
-}
-
 func (c *NoteSpeeds) apply(s *State) Result {
 	s.Speeds = s.Speeds.With(c.News)
 	return Result{}
@@ -88,11 +77,6 @@ func (e stageEdit) dropShares() {
 	e.addWeight(-int64(len(e.st.Shares)) * shareWeight)
 	e.setFailures(without(e.st.Failures, func(f Failures) bool { return e.st.ShareOf(f.Node).Succeeded > 0 }))
 	e.st.Shares = nil
-}
-
-// storesSpeeds reports whether the job has something that needs task.Speeds.
-func (j *Job) storesSpeeds() bool {
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return st.hasUsageStats() })
 }
 
 // hasUsageStats reports whether the stage stores per-machine usage, per-machine failures or a count of moves.

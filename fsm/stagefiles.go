@@ -262,18 +262,9 @@ func (st *Stage) eachMade(visit func(task.File)) {
 	}
 }
 
-// storesUntouched reports whether the job stores something that needs task.UntouchedInputs.
-func (j *Job) storesUntouched() bool {
-	return j.hasShard(func(sh *Shard) bool { return len(sh.extra().Untouched) > 0 })
-}
-
 // Withholding: if some shards of a stage have not succeeded, an untouched input may be the stale result of a failed task, which must not be
 // delivered as new. Or the stage only passes it on, like the style sheet of a site. A heuristic tells the two apart by what the successful tasks
 // have done.
-
-// withholdingSelectively is the feature that a partial stage withholds only the inputs that look like the result of a single task, and names them
-// in a warning.
-var withholdingSelectively = task.Feature{Level: 12}
 
 // replacedInputs summarizes where the successful tasks of a stage have overwritten input files. It is the evidence for withholdFilter.
 type replacedInputs struct {
@@ -422,9 +413,4 @@ func (e stageEdit) withholdFilter(untouched map[string]task.Sum) (withholds func
 		}
 		return isSuspect
 	}
-}
-
-// storesWithheld reports whether the job has something that needs withholdingSelectively.
-func (j *Job) storesWithheld() bool {
-	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnWithheld })
 }

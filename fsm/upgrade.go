@@ -30,14 +30,6 @@ func (u *Upgrade) Program(system string) task.Program {
 	return task.Program{}
 }
 
-// level returns the lowest level that can store u.
-func (u *Upgrade) level() int {
-	if u.Version == "" && u.Turn == "" {
-		return task.FirstLevel
-	}
-	return task.Upgrades.Level
-}
-
 // Upgrading returns the machine whose turn it is to upgrade, for which the others must wait, or nil. It returns nil if that machine has left or
 // announced a sleep. A machine that does not answer still blocks the others, because the new program may be the cause.
 func (s *State) Upgrading() *Node {
@@ -55,9 +47,6 @@ type SetUpgrade struct {
 	By         string
 	Replaces   string // the target version that the sender has seen, to detect a concurrent change
 }
-
-// Needs returns the feature level that all members must have before the leader may use this command.
-func (*SetUpgrade) Needs() task.Feature { return task.Upgrades }
 
 func (c *SetUpgrade) apply(s *State) Result {
 	old := s.Cluster.Upgrade
@@ -105,9 +94,6 @@ type StepUpgrade struct {
 	Level   int
 	Problem string
 }
-
-// Needs returns the feature level that all members must have before the leader may use this command.
-func (*StepUpgrade) Needs() task.Feature { return task.Upgrades }
 
 func (c *StepUpgrade) apply(s *State) Result {
 	n, problem := s.Nodes.member(c.Node)

@@ -37,9 +37,6 @@ type ReportWake struct {
 	Report      task.WakeReport
 }
 
-// Needs returns the level that the command needs.
-func (*ReportWake) Needs() task.Feature { return task.Waking }
-
 // ChangesState reports whether applying the command would change the state. A report from an earlier start of the node changes nothing.
 func (c *ReportWake) ChangesState(s *State) bool {
 	n := s.Nodes.Get(c.Node)
@@ -76,9 +73,6 @@ type WakeNode struct {
 	Reason string
 }
 
-// Needs returns the level that the command needs.
-func (*WakeNode) Needs() task.Feature { return task.Waking }
-
 func (c *WakeNode) apply(s *State) Result {
 	n, problem := s.Nodes.member(c.Node)
 	switch {
@@ -95,9 +89,6 @@ func (c *WakeNode) apply(s *State) Result {
 
 // NodeWoke records that a machine has just woken, by whatever cause.
 type NodeWoke struct{ Node task.NodeID }
-
-// Needs returns the level that the command needs.
-func (*NodeWoke) Needs() task.Feature { return task.Waking }
 
 func (c *NodeWoke) apply(s *State) Result {
 	if n := s.Nodes.Get(c.Node); n != nil && n.Wake.Allowed {

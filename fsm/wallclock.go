@@ -160,9 +160,6 @@ func rfc3339(ms int64) string {
 // the new time may be the wrong one, as after a boot with an old date. The clock then jumps forward again later, and restoreSchedules restores the
 // schedules. Otherwise they would catch up on times at which they were paused, had other times or did not exist.
 
-// rewinding is the level that Cluster.Rewind needs.
-var rewinding = task.Feature{Level: 8}
-
 // Rewind is an undo record: the state of the schedules before the wall clock went back. It is never modified.
 type Rewind struct {
 	From      int64             // the wall clock before it went back, in Unix milliseconds

@@ -11,9 +11,6 @@ import (
 // This file records warnings: events that may have spoiled a job's work without making it fail. The warnings about checkpoints are in
 // checkpoints.go.
 
-// Warnings is the feature of Job.Warnings and RegisterNode.Rebooted.
-var Warnings = task.Feature{Level: 9}
-
 // Warning is an event that may have spoiled the work of a stage. A stage keeps the first warning of each kind, until a retry runs the stage
 // again.
 type Warning struct {
@@ -230,11 +227,6 @@ func (j *Job) countReported(stage int) (count int) {
 	return count
 }
 
-// storesReported reports whether the job has something that needs task.ReportedWarnings.
-func (j *Job) storesReported() bool {
-	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnReported || w.Reported != "" })
-}
-
 // AsReported converts a warning back to the task.Warning that a worker has reported. It returns false for a warning that the ledger itself has
 // raised.
 func (w Warning) AsReported() (task.Warning, bool) {
@@ -279,16 +271,6 @@ func (e shardEdit) isScratch(file string, lastOutputs []task.KV) bool {
 	top, _, _ := strings.Cut(file, "/")
 	outputs := slices.Concat(e.sh.extra().finishedItems().Outputs, e.sh.Outputs(), lastOutputs)
 	return len(outputs) > 0 && !slices.ContainsFunc(outputs, func(kv task.KV) bool { return strings.Contains(kv.Value, top) })
-}
-
-// storesDropped reports whether the job has something that needs task.DroppedResults.
-func (j *Job) storesDropped() bool {
-	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Name != "" })
-}
-
-// storesContainerLosses reports whether the job has something that needs task.ContainerLosses.
-func (j *Job) storesContainerLosses() bool {
-	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Kind == WarnUnmounted || w.Kind == WarnRescued })
 }
 
 // Repeated work.
@@ -401,13 +383,7 @@ func (j *Job) HasRepeatedWork() bool {
 	return slices.ContainsFunc(j.Warnings, func(w Warning) bool { return w.Work != nil })
 }
 
-// storesRepeats reports whether a job has something that needs task.RepeatedWork.
-func (j *Job) storesRepeats() bool { return j.hasShard((*Shard).ChangedByBatch) || j.HasRepeatedWork() }
-
 // Memory overruns.
-
-// namingOverruns is the feature of Share.Overrun.
-var namingOverruns = task.Feature{Level: 13}
 
 // Overrun is an attempt that has used far more memory than its stage has reserved. Most machines do not enforce that limit.
 type Overrun struct {
@@ -434,10 +410,4 @@ func (st *Stage) Overrun() (largest Overrun, found bool) {
 		}
 	}
 	return largest, largest.PeakMB > 0
-}
-
-// storesOverrun reports whether the job needs the feature namingOverruns.
-func (j *Job) storesOverrun() bool {
-	hasOverrun := func(s Share) bool { return s.Overrun != Overrun{} }
-	return slices.ContainsFunc(j.Stages, func(st Stage) bool { return slices.ContainsFunc(st.Shares, hasOverrun) })
 }

@@ -35,9 +35,6 @@ type SetYield struct {
 	By    string
 }
 
-// Needs returns the level that the command needs.
-func (*SetYield) Needs() task.Feature { return task.Yielding }
-
 func (c *SetYield) apply(s *State) Result {
 	if _, problem := s.Nodes.member(c.Node); problem != nil {
 		return Result{Err: problem}
@@ -134,9 +131,6 @@ type ReportYield struct {
 	Incarnation uint64
 	Report      task.YieldReport
 }
-
-// Needs returns the level that the command needs.
-func (*ReportYield) Needs() task.Feature { return task.Yielding }
 
 // ChangesState reports whether applying the command would change the state. A report about earlier rules, or from an earlier start of the node,
 // changes nothing.

@@ -85,6 +85,7 @@ func (c *Core) ping(_ context.Context, from task.NodeID, _ *transport.PingReques
 	r.Sleep = c.parts.Sleeping.Table.OwnSleep(from)
 	r.Frozen = c.stalls.Frozen()
 	r.Travels = c.travels()
+	r.Level = c.parts.Info().Level
 	r.Write = task.MillisOf(c.parts.Disk.WriteTime())
 	return r, nil
 }

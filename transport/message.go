@@ -338,4 +338,5 @@ type PingReply struct {
 	Sleep                    SleepCount  `codec:",omitempty"` // set if the member counts as asleep, and answers in a dark wake
 	Frozen                   bool        `codec:",omitempty"` // as in PollRequest
 	Travels                  bool        `codec:",omitempty"` // the member has left its LAN, and has worked through a VPN for a while
+	Level                    int         `codec:",omitempty"` // the level of the running program; 0.13.0 and older leave it out
 }

@@ -48,10 +48,8 @@ func (h upgradeHandlers) start(ctx context.Context, q *request, b apitype.Upgrad
 		now := rollout.Of(v.State)
 		next := rollout.Upgrade{Version: c.Version, Programs: c.Programs, Members: now.Members}
 		c.By, c.Replaces = q.By, now.Version
-		for _, n := range v.Nodes.Members() {
-			if task.TooOld(n.Info.Level) {
-				return nil, task.OldMemberProblem(n.Name(), n.Info.Version)
-			}
+		if old := v.Nodes.HoldingBack(); old != nil {
+			return nil, task.HeldBackProblem(old.Name(), old.Info.Version)
 		}
 		return new(v.UpgradeView(next)), cmp.Or(refuseSecond(&now, &next), refuseVersion(&next, b.Level), refuseMissing(&next))
 	})

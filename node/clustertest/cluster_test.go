@@ -71,8 +71,7 @@ type machine struct {
 	disk  *faultyDisk
 	saved atomic.Pointer[sleepers.Saved]
 
-	version        string // of its program
-	announcedLevel int    // 0 means today's
+	version string // of its program
 	// connect gives a starting node its network. It returns a function that serves the other machines in the background until ctx ends.
 	connect func(*node.Parts) (serve func(ctx context.Context))
 
@@ -187,7 +186,7 @@ func (m *machine) start(found bool) {
 		Disk: watched,
 		Self: m.id, Incarnation: m.inc, Clock: m.clock, Log: m.logger,
 		Info: func() task.NodeInfo {
-			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: m.os(), Arch: "amd64", Voter: true, Level: cmp.Or(m.announcedLevel, fsm.Level), Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
+			return task.NodeInfo{ID: m.id, Name: string(m.id), Slots: slots, CPUs: 2, OS: m.os(), Arch: "amd64", Voter: true, Level: fsm.Level, Version: m.version, Host: string(m.id), MACs: []string{m.mac()}}
 		},
 		NewJobID: newJobID(),
 		OpenRaft: func(f raft.FSM) (*raft.Raft, func() error, error) { return m.openRaft(f, found, watched) },

@@ -49,7 +49,6 @@ func (s subnet) address(host int) netip.Addr {
 
 // setup describes a machine when it joins.
 type setup struct {
-	level       int // of its program; 0 means today's
 	subnet      subnet
 	firewall    memnet.Firewall
 	worker, mac bool
@@ -129,7 +128,6 @@ func (h *home) where(match func(*resident) bool) []*resident {
 func (h *home) newResident(s setup) *resident {
 	r := &resident{computer: h.newComputer(), home: h, name: fmt.Sprint("m", len(h.residents)+1), activity: isAwake, history: newHistory()}
 	r.isWorker, r.isMac = s.worker, s.mac
-	r.announcedLevel = s.level
 	r.takeAddress(s.subnet)
 	r.host.SetFirewall(s.firewall)
 	if s.vpn {

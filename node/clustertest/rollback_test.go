@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"lanjobs/fsm"
-	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -89,43 +88,19 @@ func TestRolledBackOnlyVoterStopsAlone(t *testing.T) {
 	}
 }
 
-// addAbsentMember lets the leader record a member of some level that is switched off.
-func (r *resident) addAbsentMember(name string, level int) {
-	t := r.home.t
-	t.Helper()
-	id := task.NodeID(name)
-	for _, command := range []fsm.Command{
-		&fsm.CreateToken{ID: name, Hash: []byte(name), TTL: task.Day, Uses: 1},
-		&fsm.AdmitNode{TokenHash: []byte(name), Node: id, Name: name, Worker: true, Key: []byte(name)},
-		&fsm.RegisterNode{Info: task.NodeInfo{ID: id, Name: name, Slots: 1, Level: level}, Incarnation: 1},
-	} {
-		if err := commit(t.Context(), r.core, command); err != nil {
-			t.Fatalf("%T is refused: %v", command, err)
-		}
-	}
-}
-
-// A member of an earlier level would stop for any split of which it hears. Such a member is too old to work, so here it is switched off.
-func TestRollbackStopsOneOfTwoMachinesFromItsLevelOn(t *testing.T) {
-	for _, level := range []int{fsm.OnlyVoting.Level, fsm.Level} {
-		inHome(t, 1, setup{}, func(h *home, nas *resident) {
-			h.keepsNotes = true
-			pc := h.joinAll(nas, 1, setup{})[0]
-			h.until(time.Minute, "a stand-by", pc.core.Raft.HasCopy)
-			nas.addAbsentMember("attic", level)
-			saved := nas.copyFolder()
-			h.promoteOnly(pc.machine)
-			pc.change(2)
-			nas.restore(saved)
-			nas.bootAlone(40)
-			nas.reconnect()
-			if level == fsm.Level {
-				h.mustStopAlone(nas)
-			} else {
-				h.mustAllStop()
-			}
-		})
-	}
+func TestRollbackStopsOneOfTwoMachines(t *testing.T) {
+	inHome(t, 1, setup{}, func(h *home, nas *resident) {
+		h.keepsNotes = true
+		pc := h.joinAll(nas, 1, setup{})[0]
+		h.until(time.Minute, "a stand-by", pc.core.Raft.HasCopy)
+		saved := nas.copyFolder()
+		h.promoteOnly(pc.machine)
+		pc.change(2)
+		nas.restore(saved)
+		nas.bootAlone(40)
+		nas.reconnect()
+		h.mustStopAlone(nas)
+	})
 }
 
 func TestRollbackStopsAllIfTheOthersHaveNoLeader(t *testing.T) {

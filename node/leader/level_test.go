@@ -1,7 +1,6 @@
 package leader
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -9,15 +8,16 @@ import (
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/leader/plan"
 	"lanjobs/task"
 	"lanjobs/task/format/legacy"
 	"lanjobs/transport"
 )
 
-// later is a command that needs the next version of the state machine.
+// later is a command that needs this version of the state machine.
 type later struct{ fsm.Command }
 
-func (later) Needs() task.Feature { return task.Feature{Level: fsm.Level + 1} }
+func (later) Needs() task.Feature { return task.Feature{Level: fsm.Level} }
 
 // registerAt registers a node that supports the given version (level) of the state machine.
 func (o *office) registerAt(id task.NodeID, incarnation uint64, level int, version string) error {
@@ -92,42 +92,49 @@ func TestMemberThatIsTooOldCanReportWhatItHolds(t *testing.T) {
 	})
 }
 
-// The old program must be able to read its log, even though it is refused.
-func TestRefusedDowngradeKeepsTheClustersLevelDown(t *testing.T) {
+// An old voter would stop at a command that it does not know, and the leader's own decisions assume task.OldestLevel.
+func TestClusterThatIsHeldBackStartsNoWork(t *testing.T) {
 	lead(t, func(o *office) {
-		const old = task.OldestLevel - 1
-		o.hasOldMember("nas", old, "0.4.0")
-		if err := o.registerAt("b", 2, old, "0.4.0"); !errors.Is(err, task.ErrConflict) {
-			t.Fatalf("the downgrade: %v", err)
+		o.submit(1)
+		o.hasOldMember("nas", task.OldestLevel-1, "0.12.0")
+		var held transport.PollReply
+		o.call("b", transport.MethodPoll, &transport.PollRequest{Incarnation: 1, Want: 1, Hold: task.Second}, &held)
+		if len(held.Assignments) > 0 {
+			t.Errorf("below level %d, a poll got %+v", task.OldestLevel, held)
 		}
-		if err := o.registerAt("nas", 2, fsm.Level, "1.0.0"); err != nil {
-			t.Fatal(err)
+		for _, c := range []fsm.Command{&fsm.SubmitJob{}, later{&fsm.SetQueue{Name: "small"}}} {
+			if _, err := o.l.Propose(t.Context(), c); !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "nas, which last ran lanjobs 0.12.0") {
+				t.Errorf("%T got %v, want an error that names nas and allows another try", c, err)
+			}
 		}
+		o.must(&fsm.RaiseLevel{Level: fsm.Level})
+		if served := o.poll(1); len(served.Assignments) != 1 {
+			t.Errorf("after the level has risen, a poll got %+v", served)
+		}
+	})
+}
+
+func TestClusterThatIsHeldBackNoticesWhoIsOffline(t *testing.T) {
+	lead(t, func(o *office) {
+		o.hasOldMember("nas", task.OldestLevel-1, "0.12.0")
+		o.hasOldMember("laptop", task.OldestLevel, task.OldestRelease)
+		time.Sleep(2 * plan.RegistrationTTL.Duration())
 		o.log.Read(func(s *fsm.State) {
-			if level := s.Nodes.Level(); level != old {
-				t.Errorf("the cluster has level %d", level)
+			if !s.Nodes.MayRaiseLevel() {
+				t.Errorf("the silent laptop still keeps the level at %d", s.Nodes.Level())
 			}
 		})
 	})
 }
 
-// The leader does not propose a command that some member is too old to apply.
-func TestNewCommandNeedsAllMembersUpgraded(t *testing.T) {
+func TestNewCommandWaitsForTheLastUpgrade(t *testing.T) {
 	lead(t, func(o *office) {
-		if err := errors.Join(o.registerAt("b", 2, fsm.Level+1, "2.0.0"), o.registerAt("nas", 1, fsm.Level, "1.0.0")); err != nil {
-			t.Fatal(err)
-		}
+		o.hasOldMember("nas", task.OldestLevel, task.OldestRelease)
 		c := later{&fsm.SetQueue{Name: "small"}}
-		if _, err := o.l.Propose(context.Background(), c); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "nas runs 1.0.0") {
-			t.Errorf("%v", err)
+		if _, err := o.l.Propose(t.Context(), c); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "nas runs "+task.OldestRelease) {
+			t.Errorf("got %v, want a refusal that names nas", err)
 		}
 		o.submit(1) // older commands still work
-		if err := o.registerAt("nas", 2, fsm.Level+1, "2.0.0"); err != nil {
-			t.Fatal(err)
-		}
-		if t2, err := o.l.awaitTerm(o.t.Context()); err != nil || t2.tooNew(c) != nil {
-			t.Error("refused although every member is new enough", err)
-		}
 	})
 }
 
@@ -140,19 +147,19 @@ func TestLegacyMachineIsRefused(t *testing.T) {
 	})
 }
 
-// A machine that goes back to an older version is refused once all members are of the newer one, and not while an upgrade is under way.
-func TestDowngradeIsRefusedAfterUpgrade(t *testing.T) {
+func TestDowngradeIsRefusedOnceTheLevelHasRisen(t *testing.T) {
 	lead(t, func(o *office) {
-		if err := o.registerAt("b", 2, fsm.Level+1, "2.0.0"); err != nil {
-			t.Fatal(err)
+		if err := errors.Join(o.registerAt("b", 2, task.OldestLevel, task.OldestRelease), o.registerAt("b", 3, fsm.Level, "1.0.0")); err != nil {
+			t.Fatalf("before the level has risen: %v", err)
 		}
-		if err := o.registerAt("b", 3, fsm.Level, "1.0.0"); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "this is lanjobs 1.0.0") {
-			t.Fatalf("%v", err)
+		o.must(&fsm.RaiseLevel{Level: fsm.Level})
+		if err := o.registerAt("b", 4, task.OldestLevel, task.OldestRelease); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "lanjobs restart") {
+			t.Fatalf("got %v, want a refusal that says what to type", err)
 		}
 		if seen, _ := o.l.Seen("b"); !strings.Contains(seen.Refusal, "too old") {
 			t.Error("the refusal is not known")
 		}
-		if err := errors.Join(o.registerAt("nas", 1, fsm.Level, "1.0.0"), o.registerAt("b", 3, fsm.Level, "1.0.0")); err != nil {
+		if err := o.registerAt("b", 5, fsm.Level, "1.0.0"); err != nil {
 			t.Fatal(err)
 		}
 		if seen, _ := o.l.Seen("b"); seen.Refusal != "" {

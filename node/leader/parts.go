@@ -9,11 +9,11 @@ import (
 )
 
 // send queues commands in order. It first commits a large spec in parts, each in an entry of its own, so that renewals and reports pass
-// between them. While a member is too old for that, the spec goes into one entry.
+// between them.
 func (t *term) send(ctx context.Context, commands ...fsm.Command) (requests []*request) {
 	from := 0
 	for i, c := range commands {
-		if parts, last := fsm.SplitIntoParts(c); len(parts) > 0 && t.tooNew(last) == nil {
+		if parts, last := fsm.SplitIntoParts(c); len(parts) > 0 {
 			requests = append(append(requests, t.enqueue(commands[from:i]...)...), t.sendParts(ctx, parts, last))
 			from = i + 1
 		}

@@ -25,15 +25,14 @@ func (t *term) waking(s *fsm.State) *wakeplan.Waking {
 	return w
 }
 
-// wakePlan stores how a machine can be woken, and tells it when it is needed. While a member is too old to store that, the machine still
-// gets its answer.
+// wakePlan stores how a machine can be woken, and tells it when it is needed.
 func (c *calls) wakePlan(ctx context.Context, from task.NodeID, q *transport.WakePlanRequest) (reply *transport.WakePlanReply, err error) {
 	if registered, _ := c.status(from, q.Incarnation); !registered {
 		return nil, task.NewProblem(task.ErrConflict, "the node has not registered yet", "")
 	}
 	report, news := &fsm.ReportWake{Node: from, Incarnation: q.Incarnation, Report: q.Report}, false
 	c.cfg.Log.Read(func(s *fsm.State) { news = report.ChangesState(s) })
-	if news && c.tooNew(report) == nil {
+	if news {
 		if _, err := c.commit(ctx, report); err != nil {
 			return nil, err
 		}

@@ -8,15 +8,12 @@ import (
 
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
-	"lanjobs/fsm"
 	"lanjobs/task"
 )
 
-func TestVersionMixesWithTheTwoReleasesBeforeIt(t *testing.T) {
-	releases := harness.Releases(t)
-	oldest := releases[len(releases)-2]
-	// lanjobs upgrade may skip a level, so the two levels below today's mix even if neither release has them.
-	if level := min(harness.LevelOf(t, oldest), fsm.Level-2); task.OldestLevel != level {
+func TestVersionMixesWithTheReleaseBeforeIt(t *testing.T) {
+	oldest := harness.Newest(t)
+	if level := harness.LevelOf(t, oldest); task.OldestLevel != level {
 		t.Errorf("task.OldestLevel is %d, but releases.txt makes it %d. See Release in docs/internals/development.md", task.OldestLevel, level)
 	}
 	_, row, _ := strings.Cut(repo.ReadText(t, repo.Root, "docs/reference/releases.md"), "\n| "+task.OldestRelease+" | ")

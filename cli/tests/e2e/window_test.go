@@ -14,6 +14,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
+	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
@@ -56,6 +57,21 @@ func awaitNotice(l *harness.Lab, n *harness.Member, words string) {
 	})
 }
 
+// awaitLevel waits until the status of a node shows a level.
+func awaitLevel(l *harness.Lab, n *harness.Member, level int) {
+	l.T.Helper()
+	l.WaitFor(2*harness.Patience, fmt.Sprint("the cluster has level ", level), func() bool { return l.Status(n).Level == level })
+}
+
+// awaitOldMachineStops waits until the status of an old program says that it cannot follow its cluster, and what to type.
+func awaitOldMachineStops(was *harness.Lab, n *harness.Member) {
+	was.T.Helper()
+	was.WaitFor(harness.Patience, n.Name+" says what to type", func() bool {
+		out, said, _ := was.CLI(n, "", "status")
+		return strings.Contains(out+said, "Install the version of lanjobs that the other machines run")
+	})
+}
+
 // doctorNamesOldMachine checks that the doctor of a node finds another machine too old.
 func doctorNamesOldMachine(l *harness.Lab, n, old *harness.Member) {
 	l.T.Helper()
@@ -68,7 +84,7 @@ func doctorNamesOldMachine(l *harness.Lab, n, old *harness.Member) {
 	}
 }
 
-// The machine c is off during the upgrade. The others work without it, and refuse it when it returns, until it is upgraded too.
+// The machine c is off during the upgrade. The others work without it. It stops when it returns, and catches up after its upgrade.
 func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 	harness.EachCommit(t, harness.TooOld(t), func(t *testing.T, commit string) {
 		old := harness.Release(t, commit)
@@ -84,7 +100,7 @@ func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 		anna.want(exit.Done, "old login", "", "run", "--", "echo", "old login")
 		login(was, "ben", "viewer", b, a).want(exit.Done, "printed before", "", "logs", "before")
 		awaitNotice(l, a, "c gets no work")
-		l.Want(a, exit.Conflict, "c gets no work", "upgrade", l.Exe)
+		awaitLevel(l, a, fsm.Level)
 
 		token := l.Must(a, "token", "create", "-q")
 		d := l.Add("d", fmt.Sprintf("127.0.0.4:%d", l.Port))
@@ -94,25 +110,70 @@ func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 		l.WaitFor(harness.Patience, "today's program has joined", func() bool { return l.NodeView(a, "d").State == "ready" })
 
 		pinned := l.Submit(a, "name: pinned\nplacement: {require: [node=c]}\nrun: echo\n")
-		for range 2 { // the second start shows that the old program still opens its folder
-			c.Kill(syscall.SIGKILL)
-			c.Restart()
-			awaitNotice(was, c, "c gets no work")
-			l.WaitFor(harness.Patience, "c keeps the log without a vote", func() bool { return l.NodeView(a, "c").Role == "standby" })
-		}
-		l.WaitFor(harness.Patience, "the leader logs the refusal", func() bool { return a.Logged("c gets no work") || b.Logged("c gets no work") })
+		c.Restart()
+		awaitOldMachineStops(was, c)
+		l.Want(a, exit.Done, "goes on", "run", "--on", "b", "--", "echo", "goes on")
 		doctorNamesOldMachine(l, a, c)
-		l.Want(c, exit.Conflict, "lanjobs restart", "run", "--", "true")
 		if attempts := l.Attempts(a, pinned); len(attempts) > 0 {
 			t.Errorf("the old machine got work: %+v", attempts)
 		}
 
 		l.Must(c, "restart")
 		l.Ends(a, pinned, task.JobSucceeded, harness.Patience)
-		if v := l.Status(a); len(v.HeldBackBy) > 0 || v.Level < task.OldestLevel {
-			t.Errorf("the cluster has level %d, held back by %v", v.Level, v.HeldBackBy)
-		}
+		l.Want(c, exit.Done, "printed before", "logs", "before")
+		readies(l, a, len(l.Nodes), harness.Patience)
 	})
+}
+
+// Only a has the new program. It needs the vote of b, whose service has started the old one, and which stops when the level rises.
+func TestProcOldVoterDoesNotTakeTheMajorityWithIt(t *testing.T) {
+	t.Parallel()
+	old := harness.Release(t, harness.NewestBelow(t, task.OldestLevel))
+	l := clusterOf(t, old)
+	was, a := l.Using(old.Exe), l.Leader()
+	b, c := l.Others(a)[0], l.Others(a)[1]
+	b.Poweroff()
+	was.Ends(a, was.Submit(a, jobBefore+"placement: {require: [node="+c.Name+"]}\n"), task.JobSucceeded, harness.Patience) // b lacks it, so it cannot lead
+	c.Poweroff()
+	a.Poweroff()
+	a.Exe = ""
+	a.Restart()
+	b.Restart()
+
+	awaitLevel(l, a, fsm.Level)
+	awaitOldMachineStops(was, b)
+	l.Want(a, exit.Done, "goes on", "run", "--on", a.Name, "--", "echo", "goes on")
+	l.Must(b, "restart")
+	l.Want(b, exit.Done, "caught up", "run", "--on", b.Name, "--", "echo", "caught up")
+}
+
+// c has missed the upgrade to the release before this one, so that cluster has kept its level.
+func TestProcThreeVersionsNameTheOldMachine(t *testing.T) {
+	t.Parallel()
+	before := harness.Release(t, harness.Newest(t))
+	l := clusterOf(t, harness.Release(t, harness.NewestBelow(t, task.OldestLevel)))
+	was, c := l.Using(before.Exe), l.Node("c")
+	c.Poweroff()
+	replace := func(n *harness.Member, exe string) {
+		n.Kill(syscall.SIGKILL)
+		n.Exe = exe
+		n.Restart()
+	}
+	for _, n := range l.Others(c) {
+		replace(n, before.Exe)
+	}
+	for _, n := range l.Others(c) {
+		l.WaitFor(harness.Patience, n.Name+" has registered", func() bool { return was.NodeView(n, n.Name).Version == harness.Newest(t) })
+	}
+	first, last := l.Node("a"), l.Node("b")
+	const namesC = "the level of c, which last ran"
+	l.Want(first, exit.Conflict, namesC, "run", "--", "true")
+
+	replace(first, "")
+	awaitNotice(l, first, namesC)
+	replace(last, "")
+	awaitLevel(l, first, fsm.Level)
+	l.Want(last, exit.Done, "goes on", "run", "--on", first.Name, "--", "echo", "goes on")
 }
 
 // A task of the machine c ends while its node is down for the upgrade of the others. At a restart, the old program waits a minute unless it
@@ -133,7 +194,7 @@ func TestProcMemberThatIsTooOldRestartsPromptly(t *testing.T) {
 		l.Open("end")
 		l.WaitFor(harness.Patience, "the task has ended", func() bool { return len(c.Tasks()) == 0 })
 		c.Restart()
-		awaitNotice(was, c, "c gets no work")
+		awaitOldMachineStops(was, c)
 
 		l.Must(c, "restart")
 		if c.Logged("reports not acknowledged") {

@@ -209,8 +209,7 @@ func (v *View) RecentJobs() []apitype.JobView {
 	return out
 }
 
-// levels fills in the cluster's feature level, and the machines whose old version prevents a higher level. The level says which
-// kinds of Raft entries may be used. It rises only when every member can read the new kinds, including members that sleep.
+// levels fills in the cluster's feature level, and the machines whose old version prevents a higher level.
 func (v *View) levels(out *apitype.ClusterView) {
 	out.Level = v.Nodes.Level()
 	highest := out.Level
@@ -223,12 +222,15 @@ func (v *View) levels(out *apitype.ClusterView) {
 	var older []string // also the machines that will hold the level back next
 	for _, n := range v.Nodes.Members() {
 		level, name := max(n.Info.Level, 1), apitype.HeldBack(n.Info.Name, n.Info.Version)
-		if n.Incarnation > 0 && level < highest {
+		if n.Incarnation > 0 && level >= out.Level && level < highest {
 			older = append(older, name)
 		}
 		if n.Incarnation > 0 && level == out.Level {
 			out.HeldBackBy = append(out.HeldBackBy, name)
 		}
+	}
+	if len(older) == 0 { // the leader is about to raise the level
+		return
 	}
 	slices.Sort(older)
 	slices.Sort(out.HeldBackBy)
@@ -240,12 +242,17 @@ func (v *View) levels(out *apitype.ClusterView) {
 func (v *View) oldMembers() []string {
 	var all []roster.Sentence
 	for _, n := range v.Nodes.Members() {
-		if task.TooOld(n.Info.Level) && n.Info.ID != v.leader { // a leader that was just upgraded may not have registered yet
+		if v.Nodes.TooOld(n.Info.Level) && n.Info.ID != v.leader { // a leader that was just upgraded may not have registered yet
 			p := task.OldMemberProblem(n.Name(), n.Info.Version)
 			all = append(all, roster.Sentence{Machine: n.Name(), Text: p.Detail + " · " + p.Hint})
 		}
 	}
-	return roster.Sentences(all, "The version is also too old on %s.")
+	notices := roster.Sentences(all, "The version is also too old on %s.")
+	if old := v.Nodes.HoldingBack(); old != nil {
+		p := task.HeldBackProblem(old.Name(), old.Info.Version)
+		notices = append(notices, "The upgrade is not complete: "+p.Detail+" "+p.Hint)
+	}
+	return notices
 }
 
 // DiskNotices returns a notice for each machine whose disk cannot store anything. It skips the member that the client is

@@ -12,12 +12,13 @@ import (
 // Upgrade judges an upgrade of a cluster's machines. It may be the one in the ledger, or one that a person only asks about.
 type Upgrade struct {
 	fsm.Upgrade
-	Members []*fsm.Node // those that have started at least once
+	Members []*fsm.Node // those that have started at least once, and are not too old to be told
 }
 
 // Of returns the upgrade in a ledger.
 func Of(s *fsm.State) Upgrade {
-	return Upgrade{s.Cluster.Upgrade, slices.DeleteFunc(s.Nodes.Members(), func(n *fsm.Node) bool { return n.Incarnation == 0 })}
+	takesNoPart := func(n *fsm.Node) bool { return n.Incarnation == 0 || s.Nodes.TooOld(n.Info.Level) }
+	return Upgrade{s.Cluster.Upgrade, slices.DeleteFunc(s.Nodes.Members(), takesNoPart)}
 }
 
 // Step returns how far a machine is.

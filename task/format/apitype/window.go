@@ -25,7 +25,7 @@ func (v *ClusterView) OldLeaderProblem() *task.Problem {
 	return nil
 }
 
-// VersionProblem returns an error if the leader or the answering member is too old to serve a command of this version, and otherwise nil.
+// VersionProblem returns an error if the cluster's level is too low for a command of this version, and otherwise nil.
 func (v *ClusterView) VersionProblem() *task.Problem {
 	if p := v.OldLeaderProblem(); p != nil {
 		return p
@@ -34,6 +34,9 @@ func (v *ClusterView) VersionProblem() *task.Problem {
 		if n.ID == v.Self && n.Version == v.Version { // with another version, it was upgraded and has not registered yet
 			return task.OldMemberProblem(n.Name, n.Version)
 		}
+	}
+	if old := v.TooOld(); len(old) > 0 {
+		return task.HeldBackProblem(old[0].Name, old[0].Version)
 	}
 	return nil
 }

@@ -14,5 +14,11 @@ func Compare(a, b string) int { return semver.Compare("v"+a, "v"+b) }
 func Replaces(next, old string) bool { return next != old && Valid(next) && Compare(next, old) >= 0 }
 
 // HighestLevelAfter returns the highest feature level of a program that a node of a level accepts in an upgrade. A version mixes with the
-// two releases before it, and each release raises the level by one at most.
-func HighestLevelAfter(level int) int { return level + 2 }
+// release before it, and each release raises the level by one at most.
+func HighestLevelAfter(level int) int {
+	const unused = 15 // skipped, because 0.12.0 would accept it
+	if level+1 == unused {
+		return unused + 1
+	}
+	return level + 1
+}
