@@ -47,7 +47,7 @@ func (w *Workspace) addTop(found *coveredFiles, pattern, top string) (isAny bool
 
 // absoluteRoute returns the route to a name, and whether it has an absolute link beyond a folder of that name.
 func (w *Workspace) absoluteRoute(folder, name string) (route, bool) {
-	if !w.keepsAbsoluteLinks() {
+	if !keepsLinks {
 		return route{}, false
 	}
 	r, _ := w.routeTo(name)
@@ -128,7 +128,7 @@ func (w *Workspace) isDangling(name string) bool {
 
 // NoteLinkTargets remembers what the job has given to a task that has not started yet. A link to it needs no copy.
 func (w *Workspace) NoteLinkTargets() {
-	if !w.keepsAbsoluteLinks() || len(w.CheckpointFiles) == 0 {
+	if !keepsLinks || len(w.CheckpointFiles) == 0 {
 		return
 	}
 	w.LinkTargets, _ = w.stampsBelow(".") // a link to what is missing here is refused
