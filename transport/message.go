@@ -20,9 +20,9 @@ type RegisterRequest struct {
 	Crashes     int // crashes since the last registration
 	// Slept is how long the machine has slept since its last contact with the leader.
 	Slept task.Millis
-	// CrashesInARow leaves out losses of power, and crashes before a clean stop or a calm time. Nodes send it from level 8.
+	// CrashesInARow leaves out losses of power, and crashes before a clean stop or a calm time.
 	CrashesInARow int `codec:",omitempty" wire:"later"`
-	// FirstOfBoot is the node's first incarnation since its machine has started, or 0 if that is not known. Nodes send it from level 9.
+	// FirstOfBoot is the node's first incarnation since its machine has started, or 0 if that is not known.
 	FirstOfBoot uint64 `codec:",omitempty" wire:"later"`
 }
 
@@ -45,7 +45,7 @@ type PollRequest struct {
 	LogsRefused bool        // the backup node refuses to store more task output
 	// Yield is nil if the node has no rules for yielding.
 	Yield *task.YieldReport `codec:",omitempty" wire:"later"`
-	// Frozen means that the machine is stopped again and again without notice. Nodes send it from level 10.
+	// Frozen means that the machine is stopped again and again without notice.
 	Frozen bool `codec:",omitempty" wire:"later"`
 }
 
@@ -59,9 +59,9 @@ type PollReply struct {
 	Unregistered bool
 	// Yield is set if the node does not follow its latest rules for yielding.
 	Yield *YieldNews `codec:",omitempty" wire:"later"`
-	// Level is the cluster's level.
+	// Level is the cluster's level. Only a worker of 0.13.0 reads it.
 	Level int `codec:",omitempty" wire:"later"`
-	// Limits has the time limits of the attempts whose job was updated. Leaders send it from level 13.
+	// Limits has the time limits of the attempts whose job was updated.
 	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
 }
 
@@ -99,7 +99,7 @@ type RenewReply struct {
 	Lost         []task.Fence // leases that are no longer valid; the worker must kill their attempts immediately
 	Orders       []StopOrder
 	Unregistered bool
-	// Limits has the time limits of the attempts whose job was updated. Leaders send it from level 13.
+	// Limits has the time limits of the attempts whose job was updated.
 	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
 }
 
@@ -243,7 +243,7 @@ type SpecRequest struct{ Job task.JobID }
 type SpecReply struct {
 	Name string
 	JSON []byte
-	// Digest is the hash of this spec. It differs from that of an assignment if the job was updated since. Earlier versions send none.
+	// Digest is the hash of this spec. It differs from that of an assignment if the job was updated since.
 	Digest string `codec:",omitempty" wire:"later"`
 }
 
@@ -295,7 +295,7 @@ type LogReply struct {
 	// Typed confirms LogRequest.Typed. Dropped bytes are then missing before Data.
 	Typed   bool  `codec:",omitempty"`
 	Dropped int64 `codec:",omitempty"`
-	// Searched confirms LogRequest.Find. Leaders of 0.6.0 check it.
+	// Searched confirms LogRequest.Find.
 	Searched bool                `codec:",omitempty"`
 	Found    []apitype.FoundLine `codec:",omitempty"`
 }

@@ -123,7 +123,7 @@ func TestBusyJournalCostsOnlyAWarning(t *testing.T) {
 func TestCheckpointNamesALinkThatItCannotSave(t *testing.T) {
 	t.Parallel()
 	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
-	x, _ := b.run(saving(t, `mkdir state; ln -s ../input.txt state/near; task save 1; ln -s "$PWD/input.txt" state/far; task save 2`, nil, []string{"state"}))
+	x, _ := b.run(saving(t, `mkdir state; ln -s ../input.txt state/near; task save 1; ln -s /bin/sh state/far; task save 2`, nil, []string{"state"}))
 	if said := b.log(x, "stderr"); len(b.backend.saved()) != 1 || !strings.Contains(said, "state/far is a link") {
 		t.Errorf("saved %+v, and said %q", b.backend.saved(), said)
 	}

@@ -224,7 +224,7 @@ func TestProcRunningClusterThatIsTooOldIsRefused(t *testing.T) {
 		}
 		stranger := &harness.Member{Dir: filepath.Join(l.Dir, "d")}
 		token := was.Must(leader, "token", "create", "-q")
-		l.Want(stranger, exit.Conflict, advice, "join", leader.Peer, "--foreground", "--token", token, "--node-name", "d", "--listen", fmt.Sprintf("127.0.0.4:%d", l.Port))
+		l.Want(stranger, exit.Conflict, "lanjobs help upgrade", "join", leader.Peer, "--foreground", "--token", token, "--node-name", "d", "--listen", fmt.Sprintf("127.0.0.4:%d", l.Port))
 		if _, err := os.Stat(filepath.Join(stranger.Dir, "identity.json")); err == nil {
 			t.Error("the refused machine has become a node")
 		}

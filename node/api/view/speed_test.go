@@ -12,7 +12,7 @@ import (
 func TestSpeedsAndSharesAreRelative(t *testing.T) {
 	v := &View{State: fsm.New()}
 	for i, id := range []task.NodeID{"nas", "pc"} {
-		info := task.NodeInfo{ID: id, Name: string(id), Slots: 4, Level: task.Speeds.Level}
+		info := task.NodeInfo{ID: id, Name: string(id), Slots: 4, Level: fsm.Level}
 		v.ApplyEntry(uint64(i+1), &fsm.Entry{Commands: []fsm.Command{&fsm.RegisterNode{Info: info, Incarnation: 1}}})
 		v.Speeds = v.Speeds.With(v.Speeds.LearnProbes(speed.Machine{Node: id, Probe: task.Probe{Core: 100 << i, MilliCPU: 2000 << i}}))
 	}

@@ -199,18 +199,16 @@ func TestPruneLeavesNothingOfTheChosenLogs(t *testing.T) {
 func TestWhichCopiesGoIntoAPack(t *testing.T) {
 	log := shortLog(t, "of 1\n")
 	for name, c := range map[string]struct {
-		data  []byte
-		packs bool
-		file  string
+		data []byte
+		file string
 	}{
-		"a whole short log":   {log, true, "short-x0.pack"},
-		"silence":             {Silence("x1").Data, true, "short-x0.pack"},
-		"without its end":     {log[:logHeader+7], true, "x1.0"},
-		"beside old machines": {log, false, "x1.0"},
+		"a whole short log": {log, "short-x0.pack"},
+		"silence":           {Silence("x1").Data, "short-x0.pack"},
+		"without its end":   {log[:logHeader+7], "x1.0"},
 	} {
 		f := folder(t.TempDir())
 		for range 2 {
-			sizes, err := f.Store([]task.LogPart{{Execution: "x1", Data: c.data, Last: true}}, c.packs)
+			sizes, err := f.Store([]task.LogPart{{Execution: "x1", Data: c.data, Last: true}})
 			if err != nil || sizes[0] != int64(len(c.data)) || !slices.Equal(filesIn(f.Dir), []string{c.file}) {
 				t.Errorf("%s: %v, %v in %q", name, sizes, err, filesIn(f.Dir))
 			}
