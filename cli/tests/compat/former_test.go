@@ -16,16 +16,13 @@ import (
 	"lanjobs/transport"
 )
 
-// migrateJobFiles replaces the keys of version 0.0.1 in the job files of a folder.
-func migrateJobFiles(t *testing.T, dir string) {
-	for name, text := range filesIn(t, dir) {
-		if filepath.Ext(name) != ".yaml" {
-			continue
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(jobfile.Migrated(text)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+// migratedCopy writes a job file in today's keys, and returns the name of the copy. It is hidden, because one of the jobs sends the others.
+func migratedCopy(t *testing.T, dir, file string) string {
+	name := "." + file
+	if err := os.WriteFile(filepath.Join(dir, name), []byte(jobfile.Migrated(repo.ReadText(t, dir, file))), 0o644); err != nil {
+		t.Fatal(err)
 	}
+	return name
 }
 
 // specWithAllFormerKeys returns the JSON that 0.13.0 has printed for the schedule all-eight. It includes the text of the job file.
@@ -69,6 +66,15 @@ func TestStoredTextWithFormerKeysStaysUsable(t *testing.T) {
 		canBeSubmitted(d.Must("show", name, "--file"))
 	}
 	canBeSubmitted(d.Must("api", "jobs/graph/spec"))
-	d.Must("retry", "graph", "--all", "--yes", "--set", "stages.b.run=echo changed")
+	if err := os.Remove(d.Path("shown.yaml")); err != nil { // the next update must use the stored text
+		t.Fatal(err)
+	}
+	d.Must("schedule", "edit", "all-eight", "--set", "stages.b.run=echo corrected")
+	d.Must("retry", "all-eight", "--all", "--yes", "--wait", "--update", "--set", "stages.b.timeout=2h")
+	d.Await("corrected", "logs", "all-eight/b")
+
+	edited := strings.Replace(d.Must("show", "graph", "--file"), "echo b", "echo changed", 1)
+	canBeSubmitted(edited)
+	d.Must("retry", "graph", "--all", "--yes", "--wait", "--update", "shown.yaml")
 	d.Await("changed", "logs", "graph/b")
 }
