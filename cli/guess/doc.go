@@ -1,7 +1,7 @@
 // Package guess finds what a valid job probably does not do as its author expects, such as a script that is not sent. Its folder has
 // the code that looks at a job file or a typed line and suspects a mistake. A reader of the parser or of lanjobs run can skip all of it.
 //
-//	guess     what a job does: its scripts, and the files that its tasks get. It owns the type Finding
+//	guess     what a job does: the text of its stages, and the files that its tasks get. It owns the type Finding
 //	jobtext   how a job file is written
 //	cmdline   how a line is typed, and the corrected line
 //
@@ -20,18 +20,23 @@
 // It looks at the finished spec, so a job file and a typed line share most findings (Job.Findings). Their fix differs: Job.Notes
 // words it as a key, and package cmdline as a flag.
 //
-//	script   follows the commands of a stage into the scripts that they start; package shell parses their text
-//	uses     says what each command does with the files that it names
-//	stage    knows which files the tasks get and keep
-//	unsent   says which files are not sent, before a run and after a failure
+//	script   the commands in a stage's own text, which package shell parses. No script, Makefile or Python file is opened
+//	folder   which files one task gets, and which its text names (package mentions)
+//	lacking  which of those the task lacks; pipeline is for the results of earlier stages, and items for files named after an item
+//	output   which files a failed attempt says that it has not found
+//
+// A missing file usually fails its task, so Job.Lacking waits for that failure, and takes the task's output as evidence. Job.Findings
+// names a file before the run only if no failure would show it: a pipe hides the failure, an old copy stands in for a result, or the job
+// is a schedule.
 //
 // # Add a guess
 //
-//  1. Write a function that returns a Finding, or only a sentence if no caller needs more. If it needs a fact about the cluster, add a
+//  1. Add none for a mistake that fails loudly: improve its error instead.
+//  2. Write a function that returns a Finding, or only a sentence if no caller needs more. If it needs a fact about the cluster, add a
 //     field to Cluster. For a fact about the text of a job file, add one to jobfile.Writing.
-//  2. Call it from Job.Findings, jobtext.Notes or cmdline.Hints. Their callers print notes, which -q hides.
-//  3. If the fix differs between a job file and a line, add a Kind, and word the fix in keys.go and cmdline/lint.go.
-//  4. Test the mistake, and also the right jobs that look like it.
+//  3. Call it from Job.Findings, jobtext.Notes or cmdline.Hints. Their callers print notes, which -q hides.
+//  4. If the fix differs between a job file and a line, add a Kind, and word the fix in keys.go and cmdline/lint.go.
+//  5. Test the mistake, and also the right jobs that look like it.
 //
 // # Guesses elsewhere
 //

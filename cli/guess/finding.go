@@ -7,17 +7,15 @@ type Kind int
 
 // The kinds of findings.
 const (
-	Plain           Kind = iota // the sentence has the fix, if there is one
-	UnsentFiles                 // Names has patterns for the files that all tasks need
-	UnsentCompanion             // Names has patterns with placeholders, for files that are named after the item
-	UnsentItems                 // Names has the placeholder of the items, which are files or folders
-	UnsentForSetup              // Names has patterns for the files that the setup needs
-	MissingScript               // Names has the script, which is neither sent nor here
-	UnreceivedFile              // Names has the stages that have it as a result
-	UnkeptFile                  // Names has the stage that writes it, and then the file
-	ShellVariables              // Names has the environment variables
-	ActivePython                // Names has the path of a program in the active environment
-	SharedPython                // Names has the arguments of pip install
+	Plain          Kind = iota // the sentence has the fix, if there is one
+	UnsentFiles                // Names has patterns for the files that all tasks need
+	UnsentForItems             // Names has patterns for files, and some have a placeholder for the item
+	UnsentForSetup             // Names has patterns for the files that the setup needs
+	UnreceivedFile             // Names has the stages that have it as a result
+	UnkeptFile                 // Names has the stage that writes it, and then the file
+	ShellVariables             // Names has the environment variables
+	ActivePython               // Names has the path of a program in the active environment
+	SharedPython               // Names has the arguments of pip install
 )
 
 // Finding is one thing that a job or a line probably does not do as its author expects. The zero value stands for none.

@@ -12,14 +12,14 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file words the fix of each finding for a job file. A key with its value follows two spaces, and replaces what the stage has for it.
+// This file words the fix of each finding for a job file. A key with its value follows two spaces.
 
 // Notes returns findings of the job, each with the keys that fix it.
 func (j *Job) Notes(findings []Finding) (notes []string) {
 	for _, f := range findings {
-		note := strings.TrimSpace(f.What + " " + j.fix(f, findings))
+		note := strings.TrimSpace(f.What + " " + j.fix(f))
 		isOfWholeJob := f.Kind == ShellVariables || f.Kind == ActivePython
-		if len(j.Written) > 1 && !isOfWholeJob {
+		if len(j.Spec.Stages) > 1 && !isOfWholeJob {
 			note = aboutStage(f.Stage, note)
 		}
 		notes = appendNew(notes, note)
@@ -29,22 +29,20 @@ func (j *Job) Notes(findings []Finding) (notes []string) {
 
 func aboutStage(name, note string) string { return "stage " + name + ": " + note }
 
-func (j *Job) fix(f Finding, all []Finding) string {
+func (j *Job) fix(f Finding) string {
 	st := &j.Spec.Stages[j.Spec.Stage(f.Stage)]
 	switch f.Kind {
-	case UnsentFiles, UnsentCompanion, UnsentItems:
+	case UnsentFiles, UnsentForItems:
 		if f.IsData && j.Spec.Schedule != nil { // each run would get the data of today
 			return j.readingInPlace(st)
 		}
-		return "To send what is missing, write  " + j.filesKey(st, all)
-	case MissingScript:
-		return "Set a workdir that has it, or put it beside the job file and write  files: " + jobfile.AsList(append(j.writtenFiles(st), f.Names...))
+		return "To send what is missing, add to  files: " + jobfile.AsList(f.Names)
 	case UnsentForSetup:
-		return "To send it there, write  setup_files: " + jobfile.AsList(appendNew(slices.Clone(j.Written[st.Name].SetupFiles), f.Names...))
+		return "To send what is missing, add to  setup_files: " + jobfile.AsList(f.Names)
 	case UnreceivedFile:
-		return "To receive them, write  " + j.filesKey(st, all) + j.fetchByName(f.Names)
+		return "To receive them, add to  " + filesFrom(f.Names...) + j.fetchByName(f.Names)
 	case UnkeptFile:
-		return fmt.Sprintf("To pass it on, write  %s  here, and in %s  %s", j.filesKey(st, all), f.Names[0], j.resultsKey(f.Names[0], all))
+		return fmt.Sprintf("To pass it on, add to  %s  here, and in %s to  results: %s", filesFrom(f.Names[0]), f.Names[0], jobfile.AsList(f.Names[1:]))
 	case ShellVariables:
 		return "To pass that on, add: " + paste.Words(SetFlags(f.Names)...)
 	case ActivePython:
@@ -53,6 +51,14 @@ func (j *Job) fix(f Finding, all []Finding) string {
 		return j.setupKeys(st, f.Names)
 	}
 	return ""
+}
+
+// filesFrom returns the key files with which a stage gets the results of some others.
+func filesFrom(sources ...string) string {
+	if len(sources) == 1 {
+		return "files: [{from: " + jobfile.AsValue(sources[0]) + "}]"
+	}
+	return "files: [{from: " + jobfile.AsList(sources) + "}]"
 }
 
 // readingInPlace returns the advice that lets each run of a schedule read the files of the job's folder as they are then.
@@ -85,52 +91,6 @@ func (j *Job) setupKeys(st *task.StageSpec, args []string) string {
 		advice += "  and  setup_files: " + jobfile.AsList(args[at+1:at+2])
 	}
 	return advice
-}
-
-func (j *Job) writtenFiles(st *task.StageSpec) []string {
-	return slices.Clone(j.Written[st.Name].Files)
-}
-
-// filesKey returns the key files with what it has, and with all that the findings add for its stage. So two notes never contradict each other.
-func (j *Job) filesKey(st *task.StageSpec, all []Finding) string {
-	patterns, sources := j.writtenFiles(st), st.FileStages()
-	for _, f := range all {
-		isStoredData := f.IsData && j.Spec.Schedule != nil
-		if f.Stage != st.Name || isStoredData {
-			continue
-		}
-		switch f.Kind {
-		case UnsentFiles, UnsentCompanion, UnsentItems:
-			patterns = appendNew(patterns, f.Names...)
-		case UnreceivedFile:
-			sources = appendNew(sources, f.Names...)
-		case UnkeptFile:
-			sources = appendNew(sources, f.Names[0])
-		}
-	}
-	list := jobfile.AsList(patterns)
-	if len(sources) == 0 {
-		return "files: " + list
-	}
-	from := "{from: " + jobfile.AsList(sources) + "}"
-	if len(sources) == 1 {
-		from = "{from: " + jobfile.AsValue(sources[0]) + "}"
-	}
-	if len(patterns) == 0 {
-		return "files: " + from
-	}
-	return "files: " + strings.TrimSuffix(list, "]") + ", " + from + "]"
-}
-
-// resultsKey is filesKey for the key results.
-func (j *Job) resultsKey(stage string, all []Finding) string {
-	patterns := slices.Clone(j.Spec.Stages[j.Spec.Stage(stage)].RequiredResults())
-	for _, f := range all {
-		if f.Kind == UnkeptFile && f.Names[0] == stage {
-			patterns = appendNew(patterns, f.Names[1])
-		}
-	}
-	return "results: " + jobfile.AsList(patterns)
 }
 
 // fetchByName says how to get the results of a stage that is about to feed a later one, because get leaves those out.

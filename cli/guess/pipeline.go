@@ -2,13 +2,10 @@ package guess
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/spec/glob"
-	"lanjobs/task/text/lazy"
 )
 
 // This file is for what a stage expects of the stages before it.
@@ -28,8 +25,11 @@ func ancestorsOf(spec *task.Spec, later *task.StageSpec) (before []*task.StageSp
 }
 
 // makerOf returns the latest of the needed stages that has a name among its results, or nil. A pattern such as * tells nothing about a name.
-func (s *stage) makerOf(name string) *task.StageSpec {
-	for _, st := range s.ancestors() {
+func (f *privateFolder) makerOf(name string) *task.StageSpec {
+	if f.isSetup {
+		return nil
+	}
+	for _, st := range f.ancestors() {
 		telling := slices.DeleteFunc(slices.Clone(st.Results), func(pattern string) bool { return strings.Trim(asPattern(pattern, nil), "*/.") == "" })
 		if covers(telling, name, nil) {
 			return st
@@ -38,67 +38,48 @@ func (s *stage) makerOf(name string) *task.StageSpec {
 	return nil
 }
 
-// unreceived is for a script that names a file of an earlier stage. Each stage has its own folder, and needs passes no files.
-func (s *stage) unreceived() (all []Finding) {
-	if s.Workdir != "" || len(s.Needs) == 0 {
-		return nil
-	}
-	var files, makers, unkept []string
-	for _, u := range s.checkedUses() {
-		name := asPattern(u.name, s.firstItem())
-		isOwn := s.writes(name) || s.keeps(name, s.firstItem()) && u.role != asInput
-		if u.role == asOutput || u.role == asImport || !filepath.IsLocal(name) || isOwn || s.getsIndirectly(name) {
-			continue
-		}
-		maker := s.makerOf(name)
-		switch {
-		case maker != nil && (!s.gets(name) || slices.Contains(maker.Results, name)): // a file of that name that is sent is an old result
-			files, makers = appendNew(files, task.ShowFile(name)), appendNew(makers, maker.Name)
-		case maker == nil && !s.gets(name) && !s.mayHaveMade(u):
-			unkept = appendNew(unkept, name)
-		}
-	}
-	for _, name := range unkept {
-		if writer := s.writerOf(name); writer != "" {
-			what := fmt.Sprintf("the script names %s of the stage %s, but each stage starts in an empty folder.", task.ShowFile(name), writer)
-			all = append(all, Finding{Kind: UnkeptFile, What: what, Names: []string{writer, name}})
-		}
-	}
-	if len(files) == 0 {
-		return all
-	}
-	slices.SortFunc(makers, func(a, b string) int { return s.job.Spec.Stage(a) - s.job.Spec.Stage(b) })
-	what := fmt.Sprintf("the script names %s, but the results of %s do not reach it: needs passes no files.", shortList(files), shortList(makers))
-	return append(all, Finding{Kind: UnreceivedFile, What: what, Names: makers})
+// isOldResult reports whether a file that is sent stands in for the result of an earlier stage. The task would succeed with stale data.
+func (f *privateFolder) isOldResult(name string) bool {
+	maker := f.makerOf(name)
+	return maker != nil && f.sent.has(name) && !f.receives(name) && covers(certainPatterns(maker.Results, nil), name, nil)
 }
 
-// dataFile matches a name that is hardly that of a host or a setting.
-var dataFile = lazy.Regexp(`\.(csv|tsv|json|jsonl|txt|bin|pt|pkl|joblib|npy|npz|parquet|db|sqlite|gz|tgz|tar|zip)$`)
+// unreceived returns the finding for the results of earlier stages. Each stage has its own folder, and needs passes no files.
+func (f *privateFolder) unreceived(names []string) Finding {
+	if len(names) == 0 {
+		return Finding{}
+	}
+	var makers []string
+	for _, name := range names {
+		makers = appendNew(makers, f.makerOf(name).Name)
+	}
+	slices.SortFunc(makers, func(a, b string) int { return f.job.Spec.Stage(a) - f.job.Spec.Stage(b) })
+	what := fmt.Sprintf("the task needs %s, but the results of %s do not reach it: needs passes no files.",
+		shortList(task.Map(names, task.ShowFile)), shortList(makers))
+	if slices.ContainsFunc(names, f.isOldResult) {
+		what += " It gets an old copy from the job's folder instead."
+	}
+	return Finding{Kind: UnreceivedFile, What: what, Names: makers}
+}
 
-// writerOf returns the needed stage that writes a file into its private folder, and does not have it as a result. It returns "" for none.
-func (s *stage) writerOf(name string) (writer string) {
-	if glob.HasWildcard(name) || name == "." {
-		return ""
+// writerOf returns the latest needed stage that visibly writes a file into its private folder, or nil.
+func (f *privateFolder) writerOf(name string) *task.StageSpec {
+	if f.isSetup {
+		return nil
 	}
-	isData := dataFile().MatchString(name)
-	mustBeMade := isData && !s.isHere(name) // so the first stage that names it makes it
-	for _, st := range s.ancestors() {
-		if st.Workdir != "" || covers(st.Results, name, nil) {
-			continue
-		}
-		earlier := s.job.stage(s.job.Spec.Stage(st.Name))
-		mayBeTarget := isData && len(st.Results) == 0 && !earlier.gets(name) // with results, the output would be one of them
-		for _, u := range earlier.uses {
-			switch {
-			case u.name != name, listed("rm rmdir mkdir test [", earlier.run.calls[u.call].name()):
-			case u.role == asOutput:
-				return st.Name
-			case mustBeMade && (u.role == asArgument || u.role == asTarget), mayBeTarget && u.role == asTarget:
-				writer = st.Name
-			}
+	for _, st := range f.ancestors() {
+		earlier := f.job.stage(f.job.Spec.Stage(st.Name))
+		if st.Workdir == "" && slices.ContainsFunc(earlier.run.calls, func(c call) bool { return slices.Contains(f.pathsOf(c.Writes), name) }) {
+			return st
 		}
 	}
-	return writer
+	return nil
+}
+
+// unkept returns the finding for a file that an earlier stage writes, and does not have as a result.
+func unkept(name string, writer *task.StageSpec) Finding {
+	what := fmt.Sprintf("the task needs %s of the stage %s, but each stage starts in a folder of its own.", task.ShowFile(name), writer.Name)
+	return Finding{Kind: UnkeptFile, What: what, Names: []string{writer.Name, name}}
 }
 
 // afterCleanup is for a stage that follows a cleanup only by its place in the job file. It looks at the cleanup alone, which succeeds

@@ -2,8 +2,6 @@ package guess
 
 import (
 	"fmt"
-	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -12,62 +10,8 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/shell"
-	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
-
-var (
-	pythonComment = lazy.Regexp(`(?m)^[ \t]*#.*`)
-	pythonImport  = lazy.Regexp(`(?m)^\s*(?:from\s+(\w+)[\w.]*\s+import\b|import\s+([\w., ]+))`)
-	// pythonRead matches a call that reads a file, such as read_csv("a.csv"), or open("a") without a mode that writes.
-	pythonRead = lazy.Regexp(`\b(?:(?:read|load|imread)\w*\(\s*["']([^"'\n{]+)["']|open\(\s*["']([^"'\n{]+)["']\s*(?:\)|,\s*(?:["']r[bt]?["']|newline|encoding)))`)
-	// pythonWrite matches a call that writes a file, such as to_csv("a.csv"), save(model, "a.pt") or open("a", "w").
-	pythonWrite = lazy.Regexp(`\b(?:(?:to_|save|dump|imwrite|write_)\w*\((?:[\w.()]+,)?\s*["']([\w/-]+\.[\w.]+)["']|open\(\s*["']([^"'\n{]+)["']\s*,\s*(?:mode=)?["'][wax])`)
-)
-
-// imports returns the packages that the Python code of a call imports.
-func (c call) imports() (packages []string) {
-	if !c.isPython {
-		return nil
-	}
-	for _, match := range pythonImport().FindAllStringSubmatch(c.code, maxCalls) {
-		for part := range strings.SplitSeq(match[1]+match[2], ",") {
-			name, _, _ := strings.Cut(strings.TrimSpace(part), " ")
-			name, _, _ = strings.Cut(name, ".")
-			packages = appendNew(packages, name)
-		}
-	}
-	name, _, _ := strings.Cut(c.module(), ".")
-	return slices.DeleteFunc(append(packages, name), func(name string) bool { return name == "" })
-}
-
-// importedFiles returns where the imports of a call would be beside its script.
-func (c call) importedFiles() (files []string) {
-	script := c.file
-	if script == "" && !shell.IsPython(c.program()) {
-		script = c.program()
-	}
-	for _, name := range c.imports() {
-		name = path.Join(path.Dir(filepath.ToSlash(script)), name)
-		files = append(files, name+".py", name+"/*.py")
-	}
-	return files
-}
-
-// filesReadBy returns the files that Python code reads, and names nowhere else. It may write the others, or ask whether they exist.
-func filesReadBy(code string) (files []string) {
-	for _, match := range pythonRead().FindAllStringSubmatch(code, maxCalls) {
-		name := match[1] + match[2]
-		if strings.Count(code, `"`+name+`"`)+strings.Count(code, "'"+name+"'") == 1 {
-			files = append(files, name)
-		}
-	}
-	return files
-}
-
-func filesWrittenBy(code string) []string {
-	return task.Map(pythonWrite().FindAllStringSubmatch(code, maxCalls), func(match []string) string { return match[1] + match[2] })
-}
 
 // choosesPrograms reports whether the author of a stage has said where its programs come from.
 func (s *stage) choosesPrograms() bool {
@@ -80,18 +24,15 @@ func (s *stage) activePython() []Finding {
 	if s.job.Getenv == nil || s.Setup != "" || s.choosesPrograms() || s.sharedPython() != nil {
 		return nil
 	}
+	vars := s.variablesOf(s.firstItem())
 	for _, c := range s.run.calls {
-		name := fill(c.program(), s.firstItem())
+		name := fill(c.program(), vars)
 		if name == "" || isPath(name) {
 			continue
 		}
 		for _, top := range s.job.environments() {
 			program := programIn(top, name)
-			if program == "" {
-				continue
-			}
-			needsIt := s.job.isTyped() || !shell.IsPython(name) || s.importsFrom(top)
-			if needsIt && s.job.Cluster().Exists {
+			if program != "" && s.job.Cluster().Exists {
 				what := fmt.Sprintf("tasks do not get your active Python environment; each machine runs its own %s.", name)
 				return []Finding{{Kind: ActivePython, What: what, Names: []string{program}}}
 			}
@@ -120,30 +61,18 @@ func programIn(top, name string) string {
 	return ""
 }
 
-// importsFrom reports whether the stage imports a package that is installed in an environment.
-func (s *stage) importsFrom(top string) bool {
-	isInstalled := func(name string) bool {
-		return slices.ContainsFunc([]string{"lib/python*/site-packages/", "Lib/site-packages/"}, func(folder string) bool {
-			asFolder, _ := fs.Glob(os.DirFS(top), folder+name) // a bad pattern matches nothing
-			asFile, _ := fs.Glob(os.DirFS(top), folder+name+".*")
-			return len(asFolder)+len(asFile) > 0
-		})
-	}
-	return slices.ContainsFunc(s.run.calls, func(c call) bool { return slices.ContainsFunc(c.imports(), isInstalled) })
-}
-
 // sharedPython is for a job that installs its packages into the Python of the machine, as is usual where each job gets a new machine.
 func (s *stage) sharedPython() []Finding {
 	makesEnvironment := func(c call) bool { return listed("venv virtualenv uv conda mamba micromamba", c.name()) }
-	makesOwn := slices.ContainsFunc(slices.Concat(s.setup.calls, s.run.calls), makesEnvironment)
+	calls := slices.Concat(s.setup.calls, s.run.calls)
+	makesOwn := slices.ContainsFunc(calls, makesEnvironment)
 	if makesOwn || s.choosesPrograms() || s.setup.setsPath || s.Broadcast {
 		return nil
 	}
-	calls := s.callsToQuote()
 	for i, c := range calls {
 		at := slices.Index(c.Words, "install")
 		isTheJob := i == len(calls)-1
-		if at < 0 || !isPip(c.name()) || isPath(c.program()) || c.inMakefile || isTheJob {
+		if at < 0 || !listed("pip pip3", c.name()) || isPath(c.program()) || isTheJob {
 			continue
 		}
 		args := c.Words[at+1:]
@@ -163,7 +92,7 @@ func (s *stage) sharedPython() []Finding {
 // environmentOf returns the Python environment in the job's folder that has a program such as venv/bin/activate, or "".
 func (s *stage) environmentOf(program string) string {
 	top := path.Dir(path.Dir(program))
-	if top == "." || !s.isHere(top+"/pyvenv.cfg") {
+	if top == "." || !s.job.isHere(top+"/pyvenv.cfg") {
 		return ""
 	}
 	return top

@@ -12,13 +12,6 @@ import (
 
 // This file is for scripts that sh runs differently than their author expects, often with exit code 0.
 
-// reading says how the text that is read now gets run.
-type reading struct {
-	name   string      // of the text, for a message
-	toBash string      // how to let bash run it; "" unless plain sh runs it
-	input  shell.Input // its standard input
-}
-
 const changeFirstLine = "Make its first line #!/usr/bin/env bash"
 
 // ifPlainSh returns an advice, or "" if the interpreter does not need it.
@@ -40,26 +33,7 @@ func readingOfKey(st *task.StageSpec, text string) reading {
 	if choosesItself || st.Run == "" { // a command has no key shell
 		advice = changeFirstLine
 	}
-	return reading{name: name, toBash: ifPlainSh(shell.LanguageOf(st, text), advice)}
-}
-
-// startedBy returns how a text gets run that a call of the present one starts.
-func (r reading) startedBy(c call, text string) reading {
-	inner := reading{name: "the script of " + c.name() + " -c", input: c.Input}
-	if c.file != "" {
-		inner.name = task.ShowFile(path.Base(c.file))
-	}
-	first, hasFirstLine := shell.Shebang(text)
-	switch {
-	case listed(". source", c.program()):
-		inner.toBash = r.toBash
-	case shell.IsSh(c.program()):
-		inner.toBash = ifPlainSh(c.program(), "Start it with bash instead of "+c.name())
-	case hasFirstLine:
-		inner.name = task.ShowFile(c.name())
-		inner.toBash = ifPlainSh(first.Program, changeFirstLine)
-	}
-	return inner
+	return reading{name: name, toBash: ifPlainSh(shell.LanguageOf(st, text), advice), pipefail: listed("bash zsh", st.Shell)}
 }
 
 // bashUse is a text that plain sh runs, although it has words of bash.

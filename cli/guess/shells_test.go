@@ -1,8 +1,6 @@
 package guess
 
 import (
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,17 +10,9 @@ import (
 func expectNotes(t *testing.T, cases map[string]string) {
 	t.Helper()
 	dir := t.TempDir()
-	for name, text := range map[string]string{
-		"bare.sh": "[[ a ]]", "sh.sh": "#!/bin/sh\n[[ a ]]", "bash.sh": "#!/bin/bash\n[[ a ]]",
-		"save.sh": "lanjobs task checkpoint", "sets.sh": "LANJOBS_MINE=1", "reads.sh": "echo $LANJOBS_FILE",
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
-			t.Fatal(err)
-		}
-	}
 	for job, want := range cases {
 		script, keys, _ := strings.Cut(job, "\t")
-		got := notesOf(t, dir, "files: ['*.sh']\nrun: "+strconv.Quote(script)+"\n"+keys, nil)
+		got := notesOf(t, dir, "run: "+strconv.Quote(script)+"\n"+keys, nil)
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", job, got, want)
 		}
@@ -37,15 +27,12 @@ func TestWordsOfBashAreNotedOnlyWhereShRunsThem(t *testing.T) {
 		"a &> log":                               "&>",
 		"set -euo pipefail; source /etc/profile": "pipefail and source",
 		"a\tsetup: source /etc/profile":          "setup uses source",
-		". ./bare.sh":                            "shell: bash",
-		"sh bash.sh\tshell: bash":                "with bash instead of sh",
 		"sh -c '[[ a ]]'":                        "with bash instead of sh",
-		"./sh.sh":                                "first line",
 		"#!/bin/sh\n[[ a ]]":                     "first line",
 
-		". ./bare.sh\tshell: bash":                                   "",
-		"#!/bin/bash\n[[ a ]]":                                       "",
-		"bash bare.sh; bash sh.sh; ./bash.sh; bash -c '[[ a ]]'":     "",
+		"[[ a ]]\tshell: bash": "",
+		"#!/bin/bash\n[[ a ]]": "",
+		"bash -c '[[ a ]]'":    "",
 		"echo '{1..5}' > source; grep '[[:digit:]]' source # [[ ]]":  "",
 		"curl localhost/{a,b}; cat <<E\n[[ {1..5} ]]\nE":             "",
 		"if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi": "",
@@ -62,12 +49,10 @@ func TestHelperThatSwallowsTheListOfALoopIsNoted(t *testing.T) {
 	expectNotes(t, map[string]string{
 		loop(save): noted,
 		loop("if a; then b && " + save + " >log; fi"): noted,
-		loop("sh save.sh"):                          noted,
-		"f() { " + save + "; f; }; f; " + loop("f"): noted,
+		"f() { " + save + "; f; }; f; " + loop("f"):   noted,
 
 		loop(save + " </dev/null"):                             "",
 		loop("echo $x | { " + save + "; }"):                    "",
-		loop("echo $x | sh save.sh"):                           "",
 		loop(save + " --get"):                                  "",
 		loop("a") + "; " + save:                                "",
 		"while read x <&3; do " + save + "; done 3</etc/hosts": "",

@@ -15,13 +15,11 @@ func TestInventedVariableIsNotedWithTheRealOnes(t *testing.T) {
 		"echo $LANJOBS_FILE\tshards: {items: [a]}":          "$LANJOBS_ITEM_STEM",
 		"echo $LANJOBS_FROM\tshards: {range: 1-4, size: 2}": "$LANJOBS_RANGE_START",
 		"echo $LANJOBS_ITEM_PATH $LANJOBS_PARAM_A":          "$LANJOBS_ITEM_PATH and $LANJOBS_PARAM_A",
-		". ./sets.sh; sh reads.sh":                          "$LANJOBS_FILE",
 
 		"echo $" + strings.Join(set, " $"):                                     "",
 		"echo $LANJOBS_ITEM $LANJOBS_PARAM_A\tparams: {a: {default: b}}":       "",
 		"LANJOBS_A=1; echo $LANJOBS_A ${LANJOBS_B:=1} $LANJOBS_B '$LANJOBS_C'": "",
 		`if [ -n "$LANJOBS_DEBUG" ]; then echo $LANJOBS_DEBUG; fi`:             "",
-		". ./sets.sh; echo $LANJOBS_MINE":                                      "",
 		". /elsewhere/settings; echo $LANJOBS_MINE":                            "",
 		`eval "$(a)"; echo $LANJOBS_MINE`:                                      "",
 	})

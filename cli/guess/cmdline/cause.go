@@ -12,17 +12,9 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// LikelyCause guesses why no task of a command has succeeded. Before the run, these guesses would be wrong too often.
-func LikelyCause(c *command.Call, req *request.Request, spec *task.Spec) guess.Finding {
-	if found := unsentFiles(req, spec); found.What != "" {
-		return unsentFinding(c, req, found)
-	}
-	for _, f := range (&guess.Job{Spec: spec}).Findings() {
-		if f.Kind == guess.UnsentCompanion {
-			f.Step = stepFor(req, f)
-			return f
-		}
-	}
+// UnsplitLines is for a command of which no task has succeeded, if its lines look like several arguments. Before the run, this guess would
+// be wrong too often.
+func UnsplitLines(c *command.Call, req *request.Request, spec *task.Spec) guess.Finding {
 	items := spec.Stages[len(spec.Stages)-1].Items
 	takesOneLine := req.List.Repeat == request.EachLine && req.List.Size == 0
 	if !takesOneLine || len(items) == 0 || !hasSeveralOptions(items[0]) || c.Machine.GOOS == "windows" {

@@ -4,7 +4,7 @@
 //	hints.go        all notes before a run; lint.go words the findings of package guess as flags
 //	unsent.go       the line that sends missing files
 //	colons.go       a list after :::, as GNU parallel takes it; colonstable.go has several lists
-//	cause.go        why no task has succeeded; program.go is for a program that no machine has
+//	cause.go        lines that are several arguments; program.go is for a program that no machine has
 //	nodashes.go     a program that is mistaken for a job file
 //	date.go         a date that the shell has filled into the line of a schedule
 //	lostletters.go  what PowerShell has done to a list; lostquote.go and splitflag.go are for the arguments

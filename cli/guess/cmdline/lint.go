@@ -16,15 +16,16 @@ import (
 
 // This file words the findings of package guess for a typed line: their fixes are flags.
 
-// LintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which all tasks lack.
+// LintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which the tasks lack.
 func LintNotes(c *command.Call, req *request.Request, cluster guess.Cluster, spec *task.Spec, namesUnsent bool) (notes []string) {
 	job := &guess.Job{Spec: spec, Cluster: func() guess.Cluster { return cluster }}
 	if !request.IsLauncher(c) {
 		job.Getenv = c.Machine.Getenv
+		job.MakesSchedule = c.Flags.IsSet("schedule")
 	}
 	for _, f := range job.Findings() {
 		switch {
-		case f.Kind == guess.UnsentFiles && namesUnsent:
+		case isUnsent(f) && namesUnsent:
 		case f.Kind == guess.ActivePython:
 			notes = append(notes, strings.Join(append([]string{f.What}, pythonSteps(req, job, f.Names[0])...), "\n"+exit.Indent))
 		default:
@@ -54,10 +55,8 @@ func stepFor(req *request.Request, f guess.Finding) report.Step {
 		return report.Adding(report.MakePython, "--setup", guess.PythonSetup(f.Names...))
 	case f.Kind == guess.UnsentForSetup && !req.Sets("setup_files"):
 		return report.Adding(report.SendFiles, eachWith("--setup-files", f.Names)...)
-	case f.Kind == guess.UnsentFiles && maySend:
-		return report.Adding(report.SendFiles, eachWith("--files", f.Names)...)
-	case f.Kind == guess.UnsentItems && maySend, f.Kind == guess.UnsentCompanion && maySend:
-		return report.Adding(report.SendItems, eachWith("--files", f.Names)...)
+	case isUnsent(f) && maySend:
+		return report.Adding(sendingKind(f), eachWith("--files", f.Names)...)
 	}
 	return report.Step{}
 }

@@ -21,7 +21,7 @@ func UnsentProgram(c *command.Call, req *request.Request, spec *task.Spec) guess
 	if !lacksProgram(req, spec) {
 		return guess.Finding{}
 	}
-	return unsentFinding(c, req, unsentFiles(req, spec))
+	return WithCorrectedLine(c, req, unsentFiles(req, spec))
 }
 
 // lacksProgram reports whether the program is a file of the current folder that the tasks do not get.
@@ -35,12 +35,13 @@ func unsentFiles(req *request.Request, spec *task.Spec) guess.Finding {
 	if req.Folder() != "" {
 		return guess.Finding{}
 	}
-	return (&guess.Job{Spec: spec}).Lacking(req.Command)
+	return (&guess.Job{Spec: spec}).Unsent()
 }
 
-// unsentFinding adds the line that sends the files of a finding. If one of them is the program, the line also lets it start.
-func unsentFinding(c *command.Call, req *request.Request, found guess.Finding) guess.Finding {
-	if req.Sets("files") { // it excludes --files
+// WithCorrectedLine adds the step that sends the files of a finding. If one of them is the program, the line also lets it start.
+func WithCorrectedLine(c *command.Call, req *request.Request, found guess.Finding) guess.Finding {
+	if !isUnsent(found) || req.Sets("files") { // it excludes --files
+		found.Step = stepFor(req, found)
 		return found
 	}
 	fix := request.Correction{With: eachWith("--files", found.Names)}
@@ -49,7 +50,7 @@ func unsentFinding(c *command.Call, req *request.Request, found guess.Finding) g
 	if startsByItself && lacksShebang(req.Dir, program) {
 		fix.Command = append([]string{"sh"}, req.Command...)
 	}
-	step := fix.Step(report.SendFiles, c, req)
+	step := fix.Step(sendingKind(found), c, req)
 	needsMode := startsByItself && fix.Command == nil && !isExecutable(filepath.Join(req.Dir, program))
 	switch {
 	case !needsMode:
@@ -60,6 +61,17 @@ func unsentFinding(c *command.Call, req *request.Request, found guess.Finding) g
 	}
 	found.Step = step
 	return found
+}
+
+func isUnsent(found guess.Finding) bool {
+	return found.Kind == guess.UnsentFiles || found.Kind == guess.UnsentForItems
+}
+
+func sendingKind(found guess.Finding) report.StepKind {
+	if found.Kind == guess.UnsentForItems {
+		return report.SendItems
+	}
+	return report.SendFiles
 }
 
 // lacksShebang reports whether a file is a script for sh without a #! line. A shell starts such a file, but the system does not.

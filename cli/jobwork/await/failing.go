@@ -35,11 +35,15 @@ func WatchFailures(ctx context.Context, c *command.Call, d follow.Display, embed
 	return follow.WithFailureHint(d, warn, closed)
 }
 
-// Progress returns the display of a command that waits for jobs of the cluster.
-func Progress(ctx context.Context, c *command.Call) follow.Display {
-	sayTolerated := func(j *apitype.JobView) { SayTolerated(ctx, c, j, true) }
-	progress := follow.BeforeSummary(follow.Progress(c.Report), sayTolerated)
-	return WatchFailures(ctx, c, WithFirstError(c, progress), false)
+// Progress returns the display of a command that waits for jobs of the cluster. submitted has the specs of those that it has submitted.
+func Progress(ctx context.Context, c *command.Call, submitted ...*task.Spec) follow.Display {
+	lacks := &LackWatch{Call: c, Specs: submitted}
+	sayBeforeSummary := func(j *apitype.JobView) {
+		lacks.Finish()
+		SayTolerated(ctx, c, j, true)
+	}
+	progress := follow.BeforeSummary(follow.Progress(c.Report), sayBeforeSummary)
+	return lacks.Watch(ctx, WatchFailures(ctx, c, WithFirstError(c, progress), false))
 }
 
 func (w *failureWatch) warn(ctx context.Context, j *apitype.JobView) {

@@ -33,15 +33,15 @@ func Jobs(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cu
 }
 
 // Submitted waits until new jobs finish, and says how to get their results.
-func Submitted(ctx context.Context, c *command.Call, ids []task.JobID) error {
-	_, err := WithoutFetching(ctx, c, ids, client.Cursor{})
+func Submitted(ctx context.Context, c *command.Call, ids []task.JobID, specs []*task.Spec) error {
+	_, err := WithoutFetching(ctx, c, ids, client.Cursor{}, specs...)
 	return err
 }
 
 // WithoutFetching waits until the jobs finish, and says how to get their results. It returns the jobs if all have ended, and an error that
-// determines the exit code.
-func WithoutFetching(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cursor) ([]apitype.JobView, error) {
-	jobs, err := showUntilEnd(ctx, c, ids, from, Progress(ctx, c))
+// determines the exit code. submitted is as for Progress.
+func WithoutFetching(ctx context.Context, c *command.Call, ids []task.JobID, from client.Cursor, submitted ...*task.Spec) ([]apitype.JobView, error) {
+	jobs, err := showUntilEnd(ctx, c, ids, from, Progress(ctx, c, submitted...))
 	for i := range jobs {
 		offerResults(ctx, c, &jobs[i])
 	}

@@ -17,13 +17,14 @@ func (l *Loader) LintNotes(ctx context.Context, f *File, job jobfile.Job, kinds 
 	if f.IsRecipe || getenv(origin.ArgumentsVar) != "" {
 		return nil
 	}
-	checked := &guess.Job{Spec: job.Spec, Written: job.Written, Getenv: getenv, Cluster: sync.OnceValue(func() guess.Cluster { return l.cluster(ctx) })}
+	checked := &guess.Job{Spec: job.Spec, Written: job.Written, MakesSchedule: l.Repeated, Getenv: getenv,
+		Cluster: sync.OnceValue(func() guess.Cluster { return l.cluster(ctx) })}
 	return checked.Notes(slices.DeleteFunc(checked.Findings(), func(f guess.Finding) bool { return kinds != nil && !slices.Contains(kinds, f.Kind) }))
 }
 
 // LintItems prints the notes that depend on the items of a job. It is for --sync, which first loads a job without them.
 func (l *Loader) LintItems(ctx context.Context, f *File, job jobfile.Job) {
-	for _, note := range l.LintNotes(ctx, f, job, guess.UnsentCompanion) {
+	for _, note := range l.LintNotes(ctx, f, job, guess.UnsentForItems) {
 		l.Call.Report.Note("%s: note: %s", f.Name, note)
 	}
 }

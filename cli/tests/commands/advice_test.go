@@ -19,20 +19,16 @@ func TestRunNamesExportedVariablesThatTasksLack(t *testing.T) {
 	}{
 		{"", `sort a -o a$suffix`, true},
 		{"", `echo "${suffix%.x}" ${other}`, true},
-		{"", `sh uses.sh`, true},
 		{"", `echo --with-suffix=1 $suffix`, true},
 		{"-q", `echo $suffix`, false},
 		{"--set=env.suffix", `echo $suffix`, false},
 		{"", `suffix=.a; echo $suffix`, false},
 		{"", `for suffix in a b; do echo $suffix; done`, false},
 		{"", `while read -r name suffix; do echo $suffix; done`, false},
-		{"", `. ./sets.sh; echo $suffix`, false},
 		{"", `echo \$suffix $suffixes # $suffix`, false},
 		{"", `echo $HOME $PWD $LANG $MEDIA`, false},
 	} {
 		b := newFakeMachine(t)
-		b.write("uses.sh", "echo $suffix\n")
-		b.write("sets.sh", "export suffix=.a\n")
 		b.api.view.Nodes[0].Slots = 1
 		b.api.view.Nodes[0].Labels = append(b.api.view.Nodes[0].Labels, task.KV{Name: "env.MEDIA", Value: "/media"})
 		for _, name := range []string{"suffix", "HOME", "PWD", "MEDIA"} {

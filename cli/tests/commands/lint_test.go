@@ -15,6 +15,7 @@ func newLintMachine(t *testing.T) *fakeMachine {
 		b.write(name, name)
 	}
 	b.write("unsent.yaml", "name: unsent\nrun: python3 work.py\n")
+	b.write("piped.yaml", "name: piped\nrun: python3 work.py | wc\n")
 	b.write("nightly.yaml", "name: nightly\nrun: python3 work.py\nfiles: [work.py]\nschedule: {every: 1d}\n")
 	return b
 }
@@ -22,12 +23,12 @@ func newLintMachine(t *testing.T) *fakeMachine {
 func TestEveryWayToSubmitChecksTheJob(t *testing.T) {
 	const companions = `--each '*.mov' --results '{.}.mkv' -- mux {} -i {.}.srt`
 	for line, want := range map[string]string{
-		`lanjobs submit unsent.yaml`:                                         "files: [work.py]",
-		`lanjobs submit --dry-run unsent.yaml`:                               "files: [work.py]",
-		`lanjobs run --detach unsent.yaml`:                                   "files: [work.py]",
+		`lanjobs submit piped.yaml`:                                          "files: [work.py]",
+		`lanjobs submit --dry-run piped.yaml`:                                "files: [work.py]",
+		`lanjobs run --detach piped.yaml`:                                    "files: [work.py]",
 		`lanjobs run --schedule 1h unsent.yaml`:                              "files: [work.py]",
-		`lanjobs run --detach --results out -- python3 work.py`:              "--files work.py",
-		`lanjobs run --dry-run ` + companions:                                "--files " + paste.Quote("{.}.srt"),
+		`lanjobs run --detach --results out -- sh -c 'python3 work.py | wc'`: "--files work.py",
+		`lanjobs run --dry-run --schedule 1h ` + companions:                  "--files " + paste.Quote("{.}.srt"),
 		`lanjobs run --schedule 1h --sync ` + companions:                     "--files " + paste.Quote("{.}.srt"),
 		`lanjobs run --schedule 1h -- tar czf /tmp/in.tgz in/a.mov in/b.mov`: "filled in in/*",
 		`lanjobs submit nightly.yaml`:                                        "each run gets work.py as of now",
@@ -40,7 +41,7 @@ func TestEveryWayToSubmitChecksTheJob(t *testing.T) {
 }
 
 func TestTheFlagForACompanionEndsItsNote(t *testing.T) {
-	const line = `lanjobs run --dry-run --each '*.mov' --results '{.}.mkv' -- mux {} -i {.}.srt`
+	const line = `lanjobs run --dry-run --schedule 1h --each '*.mov' --results '{.}.mkv' -- mux {} -i {.}.srt`
 	b := newLintMachine(t)
 	b.types(line)
 	if b.types(b.stepOf(report.SendItems, line)) != exit.Done || strings.Contains(b.err.String(), "do not get") {

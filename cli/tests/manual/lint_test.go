@@ -13,7 +13,7 @@ import (
 	"lanjobs/task/spec/jobfile"
 )
 
-// A reader who copies a job file must not be warned about it, also with a Python environment active and old results beside it.
+// A reader who copies a job file must not be warned about it, also with conda's base environment active and old results beside it.
 func TestJobFilesOfTheManualHaveNoFinding(t *testing.T) {
 	home := t.TempDir()
 	files := ReaderFiles()
@@ -34,7 +34,7 @@ func TestJobFilesOfTheManualHaveNoFinding(t *testing.T) {
 	if err := os.CopyFS(home, files); err != nil {
 		t.Fatal(err)
 	}
-	env := map[string]string{"VIRTUAL_ENV": filepath.Join(home, "venv"), "HOME": home, "USER": "anna", "CI": "true"}
+	env := map[string]string{"CONDA_PREFIX": filepath.Join(home, "venv"), "CONDA_DEFAULT_ENV": "base", "HOME": home, "USER": "anna", "CI": "true"}
 	checked := 0
 	check := func(place, dir, text string) {
 		jobs, _ := jobfile.LoadAll(place, []byte(text), jobfile.Options{Dir: dir, FS: os.DirFS}) // other tests see to it that they are valid

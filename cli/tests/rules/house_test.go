@@ -138,7 +138,8 @@ func TestImportsFollowTheLayers(t *testing.T) {
 
 // askForGuesses are the only packages that may import a guess. Each of them prints what it is told. A reader of any other package, such as
 // the parser, the ledger, the leader, the worker or the runner, need not know cli/guess.
-var askForGuesses = []string{"cli", "cli/commands/jobs", "cli/commands/run", "cli/commands/run/typed", "cli/commands/submit", "cli/jobwork/loader"}
+var askForGuesses = []string{"cli", "cli/commands/jobs", "cli/commands/run", "cli/commands/run/typed", "cli/commands/submit", "cli/jobwork/await",
+	"cli/jobwork/loader"}
 
 // knownToGuesses are the only packages that a guess may import, besides other guesses and the helpers for text. A guess is sometimes wrong,
 // so it gets nothing with which to submit, cancel or write.

@@ -14,16 +14,13 @@ import (
 
 // WrittenStage is what a job file says about a stage, and its spec no longer shows.
 type WrittenStage struct {
-	Files      []string // the patterns of its own key files
-	SetupFiles []string // those of setup_files, which may be inherited
-	Follows    string   // the stage before it, if it has neither needs nor when
+	Follows string // the stage before it, if it has neither needs nor when
 }
 
 func writtenStages(f *file) map[string]WrittenStage {
 	stages, before := map[string]WrittenStage{}, ""
 	for _, s := range f.stages {
-		w := WrittenStage{SetupFiles: get(s, "setup_files", []string(nil))}
-		w.Files, _ = s.values["files"].([]string)
+		var w WrittenStage
 		if !s.given("needs") && !s.given("when") {
 			w.Follows = before
 		}

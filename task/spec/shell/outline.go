@@ -30,6 +30,7 @@ type Call struct {
 	Writes    []string  // the files after > and >>
 	Documents []string  // the here-documents
 	Input     Input
+	IsPiped   bool // it stands before a |, which may hide its failure
 }
 
 // A Variable is a place where a script reads a variable.
@@ -53,10 +54,11 @@ func OutlineOf(script string) (o Outline) {
 	}
 	o.BashWords = bashWordsOf(file)
 	inputs := inputsOf(file)
+	piped := pipedIn(file)
 	syntax.Walk(file, func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.Stmt:
-			o.addCall(n, inputs[n])
+			o.addCall(n, inputs[n], piped[n])
 		case *syntax.ParamExp:
 			o.addVariable(n)
 		}
@@ -67,9 +69,10 @@ func OutlineOf(script string) (o Outline) {
 	return o
 }
 
-func (o *Outline) addCall(statement *syntax.Stmt, input Input) {
+func (o *Outline) addCall(statement *syntax.Stmt, input Input, isPiped bool) {
 	c := commandOf(statement.Cmd)
 	c.Input = input
+	c.IsPiped = isPiped
 	for _, r := range statement.Redirs {
 		switch {
 		case r.Hdoc != nil:
@@ -137,11 +140,33 @@ func (o *Outline) addPipe(node syntax.Node) bool {
 	case *syntax.CmdSubst, *syntax.ProcSubst:
 		return false
 	case *syntax.BinaryCmd:
-		if n.Op == syntax.Pipe || n.Op == syntax.PipeAll {
+		if isPipe(n) {
 			o.Pipes = append(o.Pipes, Pipe{int(n.OpPos.Line()), lastProgram(n.X)})
 		}
 	}
 	return true
+}
+
+func isPipe(n *syntax.BinaryCmd) bool { return n.Op == syntax.Pipe || n.Op == syntax.PipeAll }
+
+// pipedIn returns the statements before each pipe, with all that they enclose.
+func pipedIn(file *syntax.File) map[*syntax.Stmt]bool {
+	piped := map[*syntax.Stmt]bool{}
+	mark := func(node syntax.Node) bool {
+		statement, isStatement := node.(*syntax.Stmt)
+		if !isStatement {
+			return true
+		}
+		isNew := !piped[statement]
+		piped[statement] = true
+		return isNew
+	}
+	for node := range syntax.Preorder(file) {
+		if n, isBinary := node.(*syntax.BinaryCmd); isBinary && isPipe(n) {
+			syntax.Walk(n.X, mark)
+		}
+	}
+	return piped
 }
 
 // lastProgram returns the program at the end of a pipeline, or "" if a group or a loop stands there.

@@ -36,3 +36,15 @@ func TestOutlineHasVariablesAndPipes(t *testing.T) {
 		t.Errorf("pipes: %v", o.Pipes)
 	}
 }
+
+func TestOutlineMarksTheCallsBeforeAPipe(t *testing.T) {
+	var piped []string
+	for _, c := range OutlineOf("a; b | { c; d; } | e; f $(g | h)").Calls {
+		if c.IsPiped {
+			piped = append(piped, c.Words[0])
+		}
+	}
+	if want := []string{"b", "c", "d", "g"}; !slices.Equal(piped, want) {
+		t.Errorf("got %v, want %v", piped, want)
+	}
+}
