@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lanjobs/cli/terminal/exit"
+	"lanjobs/task/format/apitype"
 )
 
 const arrayScript = "#!/bin/sh\n#SBATCH --array=1-4\necho ${SLURM_ARRAY_TASK_ID:-1}\n"
@@ -27,6 +28,14 @@ func TestSlurmArrayWithoutAnIndexIsRefused(t *testing.T) {
 		}
 		b.wants(line, b.err.String(), "lanjobs help other-tools")
 	}
+}
+
+func TestUpdateToASlurmArrayWithoutAnIndexIsRefused(t *testing.T) {
+	b := runningMachine(t, "submit job.yaml", apitype.RetryPreview{})
+	b.save("fit.sh", arrayScript)
+	b.save("job.yaml", "name: score\nfiles: [fit.sh]\nrun: sh fit.sh\n")
+	b.expect(exit.BadUsage, "retry", "score", "--update")
+	b.told("lanjobs help other-tools")
 }
 
 func TestSlurmArrayWithAnIndexRuns(t *testing.T) {
