@@ -27,6 +27,9 @@ func (s *stage) activePython() []Finding {
 	vars := s.variablesOf(s.firstItem())
 	for _, c := range s.run.calls {
 		name := fill(c.program(), vars)
+		if path.Ext(name) == ".py" { // its first line most likely searches the PATH
+			name = "python3"
+		}
 		if name == "" || isPath(name) {
 			continue
 		}

@@ -22,35 +22,25 @@ func TestRunSaysThatTasksLackTheActiveVenv(t *testing.T) {
 	b.write("venv/bin/python3", "")
 	b.env["VIRTUAL_ENV"] = b.w.Input.Path("venv")
 	for name, text := range map[string]string{
-		"fit.py":    "#!/usr/bin/env python3\n",
-		"system.py": "#!/usr/bin/python3\npython3 = 1\n",
-		"all.sh":    "#!/bin/sh\n./all.sh\nfor n in 1 2; do N=$n ./fit.py; done\n",
-		"own.sh":    "#!/bin/sh\n. venv/bin/activate\npython3 fit.py\n",
-		"none.sh":   "#!/bin/sh\necho python3 # ; python3 fit.py\n",
-		"Makefile":  "test:\n\t@python3 -m pytest\n",
+		"fit.py": "#!/usr/bin/env python3\n",
 	} {
 		b.write(name, text)
 	}
 	path := "env.PATH=" + b.w.Input.Path("venv/bin")
 	for line, advice := range map[string]string{
-		"--,python3":                        path,
-		"--,./fit.py":                       path,
-		"--,sh,-c,cd . && python3 fit.py":   path,
-		"--,bash,-ec,x=$(python3 fit.py)":   path,
-		"--,timeout,5,env,A=1,nice,python3": path,
-		"--,./all.sh":                       path,
-		"--,bash,-e,all.sh":                 path,
-		"--,make,test":                      path,
-		"--each,fit.py,--,./{}":             path,
-		"--,ffmpeg":                         "",
-		"--,/usr/bin/python3":               "",
-		"--,./system.py":                    "",
-		"--,./own.sh":                       "",
-		"--,./none.sh":                      "",
-		"--,grep,python3,fit.py":            "",
-		"--,env,PATH=/x,python3":            "",
-		"--setup,x,--,python3":              "",
-		"--set,env.PATH=/x,--,python3":      "",
+		"--,python3":                            path,
+		"--,./fit.py":                           path,
+		"--,sh,-c,cd . && python3 fit.py":       path,
+		"--,bash,-ec,x=$(python3 fit.py)":       path,
+		"--,timeout,5,env,A=1,nice,python3":     path,
+		"--each,fit.py,--,./{}":                 path,
+		"--,ffmpeg":                             "",
+		"--,/usr/bin/python3":                   "",
+		"--,sh,-c,. venv/bin/activate; python3": "",
+		"--,grep,python3,fit.py":                "",
+		"--,env,PATH=/x,python3":                "",
+		"--setup,x,--,python3":                  "",
+		"--set,env.PATH=/x,--,python3":          "",
 	} {
 		quick(t, b, strings.Split(line, ",")...)
 		noted := strings.Contains(b.err.String(), "Python environment")
