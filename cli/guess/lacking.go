@@ -10,6 +10,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/mentions"
+	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/shell"
 )
 
@@ -60,7 +61,7 @@ func (f *privateFolder) explain(said output) []Finding {
 // unknownFile returns the finding for a missing file that the guess cannot name.
 func (j *Job) unknownFile() Finding {
 	const what = "a task starts in a folder that has only the files that you send. "
-	if j.Spec.FromCommand {
+	if origin.Of(j.Spec).IsTyped() {
 		return Finding{What: what + "If it needs others, add --files GLOB, or --files . for the whole folder."}
 	}
 	return Finding{What: what + "If it needs others, add them to the key files. For the job's whole folder, write  files: [.]"}

@@ -17,11 +17,10 @@ import (
 // This file words the findings of package guess for a typed line: their fixes are flags.
 
 // LintNotes returns the findings of a line with their fixes. namesUnsent says that another note has named the files which the tasks lack.
-func LintNotes(c *command.Call, req *request.Request, cluster guess.Cluster, spec *task.Spec, namesUnsent bool) (notes []string) {
-	job := &guess.Job{Spec: spec, Cluster: func() guess.Cluster { return cluster }}
+func LintNotes(c *command.Call, req *request.Request, cluster guess.Cluster, spec *task.Spec, makesSchedule, namesUnsent bool) (notes []string) {
+	job := &guess.Job{Spec: spec, MakesSchedule: makesSchedule, Cluster: func() guess.Cluster { return cluster }}
 	if !request.IsLauncher(c) {
 		job.Getenv = c.Machine.Getenv
-		job.MakesSchedule = c.Flags.IsSet("schedule")
 	}
 	for _, f := range job.Findings() {
 		switch {
