@@ -1,6 +1,6 @@
 // Package task defines the basic types of lanjobs: Job, Stage, Shard, Attempt, Lease, Fence, Checkpoint, Node, and the pure rules that
 // follow from these alone, such as the deadlines of a lease, the waits between attempts, and which node meets a requirement.
-// docs/reference/glossary.md has one meaning for each word, and most files are named after such a word. feature.go lists what each level
+// docs/reference/glossary.md has one meaning for each word, and most files are named after such a word. oldlevels.go lists what each level
 // has added.
 //
 // A fixed text is one that released nodes send or store, and that code must recognise. It never changes, because nodes of different

@@ -126,7 +126,7 @@ func (r *chaosRun) storm(seed uint64) {
 	keepSubmitting(chaostest.Steps, 3*time.Second)
 	keepSubmitting(chaostest.Files, 4*time.Second)
 	keepSubmitting(chaostest.Batches, 6*time.Second)
-	r.playMixed()
+	r.playFaults(r.plan.Mixed, func() bool { return true })
 
 	r.await(r.leftOfRelease)
 	r.joinFirewalled()

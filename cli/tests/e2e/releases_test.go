@@ -75,41 +75,20 @@ func everyPair(l *harness.Lab, old harness.Build) {
 	}
 }
 
-// A job with a key that some machine would ignore is refused, whichever version leads and whichever node is asked.
-func TestProcNewKeyWaitsForTheLastUpgrade(t *testing.T) {
+// The level rises with the last machine, whichever version leads, and whichever version a machine had when it joined.
+func TestProcLevelWaitsForTheLastUpgrade(t *testing.T) {
 	t.Parallel()
-	old := harness.Release(t, harness.Mixing(t)[0])
+	old := harness.Release(t, harness.Newest(t))
 	l := clusterOf(t, old)
-	const job = "name: later\nschedule: {every: 300d}\non_stop: fail\nrun: echo later\n"
-	refusedFor := func(behind ...*harness.Member) {
-		t.Helper()
-		for _, n := range l.Nodes {
-			_, said, code := l.CLI(n, job, "submit", "-")
-			answers := []string{fmt.Sprint(code == 7, said)}
-			if n.Exe == "" { // an old node calls the key unknown
-				status, body := askSocket(l, n, "POST", "/v1/jobs", nil, []byte(job))
-				answers = append(answers, fmt.Sprint(status == 409, string(body)))
-			}
-			for _, answer := range answers {
-				for _, m := range l.Nodes {
-					if !strings.HasPrefix(answer, "true") || strings.Contains(answer, " "+m.Name+" runs ") != slices.Contains(behind, m) {
-						t.Fatalf("asked at %s, about %s: %s", n.Name, m.Name, answer)
-					}
-				}
-			}
-		}
-	}
 	upgrade := func(n *harness.Member) {
 		n.Kill(syscall.SIGTERM)
 		n.Exe = ""
 		n.Restart()
 		upgraded(l, n)
 	}
-	refusedFor(l.Nodes...)
 	leader := l.Leader()
 	first, second := l.Others(leader)[0], l.Others(leader)[1]
 	upgrade(first)
-	refusedFor(leader, second) // an old leader
 
 	// A new machine joins through the old leader, and a machine of the old version that only works.
 	worker := l.Add("w", fmt.Sprintf("127.0.0.4:%d", l.Port))
@@ -120,11 +99,17 @@ func TestProcNewKeyWaitsForTheLastUpgrade(t *testing.T) {
 	readies(l, leader, 5, harness.Patience)
 	upgrade(second)
 	upgrade(leader)
-	refusedFor(worker) // a new leader
+	l.Want(leader, exit.Done, "still works", "run", "--on", worker.Name, "--", "echo", "still works")
+	heldBackBy := []string{apitype.HeldBack(worker.Name, harness.Newest(t))}
+	if v := l.Status(leader); v.Level != task.OldestLevel || !slices.Equal(v.HeldBackBy, heldBackBy) {
+		t.Fatalf("the cluster has level %d, held back by %v; want %d and %v", v.Level, v.HeldBackBy, task.OldestLevel, heldBackBy)
+	}
 	upgrade(worker)
-	l.Submit(worker, job)
+	l.WaitFor(harness.Patience, "a leader has raised the level", func() bool {
+		return slices.ContainsFunc(l.Nodes, func(n *harness.Member) bool { return n.Logged("level has risen") })
+	})
+	l.Want(first, exit.Done, "after the rise", "run", "--on", first.Name, "--", "echo", "after the rise")
 
-	// The old version must not open a log that has the job.
 	first.Kill(syscall.SIGTERM)
 	if _, said, code := l.Using(old.Exe).CLI(first, "", "serve"); code != 7 || !strings.Contains(said, "Nothing was changed") {
 		t.Errorf("the old version on the new log: exit %d: %s", code, said)

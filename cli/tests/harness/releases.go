@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"lanjobs/cli/tests/repo"
-	"lanjobs/node"
 	"lanjobs/task"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -74,9 +73,9 @@ func LevelOf(t *testing.T, commit string) int {
 }
 
 // LeftOut reports whether the tier leaves out a release, because each takes time. The tiers below slow keep the newest release, and the
-// newest from which an upgrade raises the level. These are often the same.
+// newest that is too old to mix with today's program.
 func LeftOut(t *testing.T, commit string) bool {
-	isKept := commit == Newest(t) || commit == NewestBelow(t, node.Level)
+	isKept := commit == Newest(t) || commit == NewestBelow(t, task.OldestLevel)
 	return !tier.PlaysSlow() && !isKept
 }
 

@@ -22,7 +22,7 @@ const (
 	resumedFence
 )
 
-// addTended adds the lines of a job of Tended, and a refusal. It returns the audit log with the job's events.
+// addTended adds the lines of a job of Tended. It returns the audit log with the job's events.
 func (h *History) addTended(audit []task.Event) []task.Event {
 	const pid = 77
 	say := func(verb Verb, shard int, fence task.Fence, name string, n int64) {
@@ -79,8 +79,6 @@ func (h *History) addTended(audit []task.Event) []task.Event {
 	h.Submits = append(h.Submits, Submit{Request: "rt", Answers: []task.JobID{"t"}})
 	h.Jobs = append(h.Jobs, apitype.JobView{ID: "t", State: task.JobPartial, Labels: []task.KV{{Name: RequestLabel, Value: "rt"}}})
 
-	const refusal = "lanjobs: lanjobs exec needs a newer lanjobs (level 13) on every machine"
-	h.EarlyTries = append(h.EarlyTries, NewEarlyTry("exec", task.Execs, 125, refusal))
 	return audit
 }
 
@@ -154,9 +152,6 @@ func TestEachCheckOfAnActionFindsItsFault(t *testing.T) {
 		{"live facts name another process", RightTarget, func(h *History) { h.line(Measures, 0).Name = "78" }},
 		{"they are of a task that was killed before its first line", "", func(h *History) { h.line(Measures, 0).N = 2000 }},
 
-		{"an old cluster accepts a new action", OldRefuse, func(h *History) { h.EarlyTries[0].Code = 0 }},
-		{"a fault hides the refusal once", "", func(h *History) { h.EarlyTries = append(h.EarlyTries, EarlyTry{Code: 6, Stderr: "no leader"}) }},
-
 		{"only a task that began with the longer timeout lives long", Enough, func(h *History) {
 			hangs, asks := h.line(Hangs, slowFence), h.action(Asks, Lengthen)
 			*hangs, *asks = *asks, *hangs
@@ -169,18 +164,5 @@ func TestEachCheckOfAnActionFindsItsFault(t *testing.T) {
 		h := goodHistory()
 		c.doctor(h)
 		wantOnly(t, c.story, c.want, h)
-	}
-}
-
-func TestOnlyTheRefusalOfItsFeatureIsClear(t *testing.T) {
-	old := []task.NodeInfo{{Name: "pc", Version: "0.11.0", Level: 12}}
-	for said, want := range map[string]bool{
-		task.CancellingTasks.Unsupported(old).Error(): true,
-		task.Execs.Unsupported(old).Error():           false,
-		"the API has no endpoint":                     false,
-	} {
-		if NewEarlyTry("cancel", task.CancellingTasks, 1, said).IsClearlyRefused() != want {
-			t.Errorf("%q: want %t", said, want)
-		}
 	}
 }

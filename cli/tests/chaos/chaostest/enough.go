@@ -58,7 +58,6 @@ const (
 	Expiries      Count = "leases expired"
 	Elections     Count = "leaders elected"
 	Events        Count = "audit events compared between machines"
-	Refusals      Count = "commands refused beside the last release"
 	Ledgers       Count = "ledgers compared"
 )
 
@@ -88,7 +87,6 @@ var floors = []floor{
 	{UnevenAttempts, 30, waiting}, {Overgrown, 1, waiting}, {BrokenAttempts, 1, waiting}, {FilesIn, 1, waiting}, {FilesOut, 1, waiting},
 	{Cancels, 2, waiting}, {KeptFiles, 1, waiting}, {Retries, 1, waiting}, {Reruns, 1, waiting}, {Lengthened, 1, waiting}, {PassedOver, 1, waiting},
 	{Execs, 1, waiting}, {LiveFacts, 1, waiting},
-	{Refusals, 0, planning},                           // the run waits for each, but there are none once the last release has these features
 	{Jobs, 10, planning},                              // one of each kind, two bursts, and the list of the slow link
 	{Results, 30, planning}, {Events, 1000, planning}, // the bursts alone have more
 	{Elections, 3, planning}, // at the start, after the leader has left the last release, and after the blackout

@@ -155,12 +155,11 @@ type Replica struct {
 
 // History is the record of a run.
 type History struct {
-	Began      time.Time // before the first job was submitted
-	Lines      []Line    // in the order in which they were written
-	Submits    []Submit
-	Printouts  []Printout
-	EarlyTries []EarlyTry
-	Crashes    []string // panics, and nodes that ended by themselves
+	Began     time.Time // before the first job was submitted
+	Lines     []Line    // in the order in which they were written
+	Submits   []Submit
+	Printouts []Printout
+	Crashes   []string // panics, and nodes that ended by themselves
 	// Stuck has what the cluster refused, or did not do although the test waited for minutes. The run ends there, without the rest.
 	Stuck []string
 

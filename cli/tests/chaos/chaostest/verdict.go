@@ -20,7 +20,6 @@ const (
 	StaysCancelled Check = "a cancelled task stays stopped"
 	OthersGoOn     Check = "an action hits only the tasks that it names"
 	RightTarget    Check = "an exec and live facts reach their task"
-	OldRefuse      Check = "a cluster with an old member refuses new actions"
 	MovesOnce      Check = "a task moves once, and only if it may"
 	FreeMoves      Check = "a move uses no attempt"
 	FreeFailures   Check = "a machine's failure uses no attempt"
@@ -69,7 +68,6 @@ func Judge(h *History) *Verdict {
 	v.checkMachineLines(h.Lines)
 	v.checkPrintouts(h.Printouts)
 	v.checkLooks(h.Lines)
-	v.checkEarlyTries(h.EarlyTries)
 	if len(h.Stuck) > 0 {
 		return v
 	}

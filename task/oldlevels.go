@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// This file is the table of features and their levels. Apply needs it to replay old logs. Other code assumes OldestLevel.
+// This file is the table of what the levels 4 to 14 have added. Apply needs it to replay old logs, so never add to it, and never change it.
+// Other code assumes OldestLevel.
 //
 // The order of the two lists is fixed, because Newest returns the first feature of the highest level, and refusals name it. The named
 // features follow by level. One that is in neither list is checked where it is used.
