@@ -75,6 +75,11 @@ func (o *office) evaluate() {
 	o.t.Helper()
 	o.facts.Recent = o.tally.Until(o.wall)
 	o.do(o.w.Alerts(o.view(), o.wall, o.facts)...)
+	o.sendMessages()
+}
+
+func (o *office) sendMessages() {
+	o.t.Helper()
 	o.do(Messages(o.s, o.s.Uptime, o.wall)...)
 	for _, m := range slices.Clone(o.s.Alerts.Sending) {
 		o.sent = append(o.sent, o.s.Notification(m))
@@ -251,7 +256,11 @@ func TestAlertOfARuleThatIsGoneClosesWithoutAMessage(t *testing.T) {
 	o := newOffice(t, "nas")
 	o.do(&fsm.SetAlertRule{Rule: gone, Severity: new(task.SeverityHigh)})
 	o.do(&fsm.SetAlert{Alert: task.Alert{Rule: gone, Subject: "job=old", Severity: task.SeverityHigh, Text: "old and new"}, Action: fsm.AlertOpen})
-	o.expect(gone+" job=old", "")
+	o.s.Uptime += task.Hour
+	o.sendMessages()
+	o.expect(gone+" job=old", "opened "+gone)
+	o.evaluate()
+	o.s.Uptime += task.Hour
 	o.evaluate()
 	o.expect("", "")
 	for _, r := range Rules(o.s) {
