@@ -70,11 +70,11 @@ func TestStoredTextWithFormerKeysStaysUsable(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.Must("schedule", "edit", "all-eight", "--set", "stages.b.run=echo corrected")
-	d.Must("retry", "all-eight", "--all", "--yes", "--wait", "--update", "--set", "stages.b.timeout=2h")
+	d.Must("retry", "all-eight", "--all", "--yes", "--wait", "--update", "--set", "env.A=b")
 	d.Await("corrected", "logs", "all-eight/b")
 
 	edited := strings.Replace(d.Must("show", "graph", "--file"), "echo b", "echo changed", 1)
 	canBeSubmitted(edited)
-	d.Must("retry", "graph", "--all", "--yes", "--wait", "--update", "shown.yaml")
+	d.Must("retry", "graph", "--all", "--yes", "--wait", "--update", "shown.yaml", "--set", "stages.b.timeout=2h")
 	d.Await("changed", "logs", "graph/b")
 }
