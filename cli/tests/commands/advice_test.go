@@ -61,7 +61,6 @@ func TestOnlyAWaitingPersonIsSparedAJobThatCannotStart(t *testing.T) {
 		b := newFakeMachine(t)
 		b.write("clean.sh", "#!/bin/sh\n")
 		b.w.Screen.ErrTTY = c.atTerminal
-		b.api.view.Level = task.ScheduledLine.Level
 		b.api.onSubmit = b.api.play(-1)
 		code := b.run(append(strings.Fields("run "+c.flags), "--", "./clean.sh")...)
 		stops := code == exit.Bad && len(b.api.jobs) == 0
