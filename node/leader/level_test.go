@@ -103,7 +103,7 @@ func TestClusterThatIsHeldBackStartsNoWork(t *testing.T) {
 			t.Errorf("below level %d, a poll got %+v", task.OldestLevel, held)
 		}
 		for _, c := range []fsm.Command{&fsm.SubmitJob{}, later{&fsm.SetQueue{Name: "small"}}} {
-			if _, err := o.l.Propose(t.Context(), c); !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "nas, which last ran lanjobs 0.12.0") {
+			if _, err := o.l.Propose(o.t.Context(), c); !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "nas, which last ran lanjobs 0.12.0") {
 				t.Errorf("%T got %v, want an error that names nas and allows another try", c, err)
 			}
 		}
@@ -131,7 +131,7 @@ func TestNewCommandWaitsForTheLastUpgrade(t *testing.T) {
 	lead(t, func(o *office) {
 		o.hasOldMember("nas", task.OldestLevel, task.OldestRelease)
 		c := later{&fsm.SetQueue{Name: "small"}}
-		if _, err := o.l.Propose(t.Context(), c); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "nas runs "+task.OldestRelease) {
+		if _, err := o.l.Propose(o.t.Context(), c); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "nas runs "+task.OldestRelease) {
 			t.Errorf("got %v, want a refusal that names nas", err)
 		}
 		o.submit(1) // older commands still work
