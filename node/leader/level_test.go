@@ -32,8 +32,8 @@ func (o *office) hasOldMember(id task.NodeID, level int, version string) {
 
 func TestMemberThatIsTooOldGetsNoWorkUntilItIsUpgraded(t *testing.T) {
 	lead(t, func(o *office) {
-		o.hasOldMember("nas", task.OldestLevel-1, "0.4.0")
 		o.submit(1)
+		o.hasOldMember("nas", task.OldestLevel-1, "0.4.0")
 		var refused, served transport.PollReply
 		o.call("nas", transport.MethodPoll, &transport.PollRequest{Incarnation: 1, Want: 1, Hold: task.Second}, &refused)
 		if !refused.Unregistered || len(refused.Assignments) > 0 {

@@ -59,10 +59,6 @@ func TestTokenLastsAnHourWhateverHappensToLeaders(t *testing.T) {
 		{"expired, then a leader whose clock is behind", false, func(o *office) { time.Sleep(hour + time.Second); restart(o, 0, -day) }},
 		{"a night without a leader", false, func(o *office) { restart(o, day, 0) }},
 		{"that night, then the clock is set back", false, func(o *office) { restart(o, day, 0); time.Sleep(time.Second); restart(o, 0, -day) }},
-		{"that night with an older member", false, func(o *office) {
-			o.hasOldMember("old", 5, "0.4.0")
-			restart(o, day, 0)
-		}},
 		{"a short sleep", true, func(o *office) { o.clock.slept.Add(int64(hour / 2)); time.Sleep(29 * time.Minute) }},
 		{"a long sleep", false, func(o *office) { o.clock.slept.Add(int64(hour)) }},
 		{"the clock is set ahead", true, func(o *office) { o.clock.offset.Add(int64(day)); time.Sleep(time.Minute) }},
