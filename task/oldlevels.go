@@ -12,8 +12,7 @@ import (
 // features follow by level. One that is in neither list is checked where it is used.
 // A change that concerns only one package, such as a rule of Apply in fsm, has its Feature there.
 
-// Features lists what was added to jobs after the first release. Apply reads this list, so a released row never changes. Tests fail if a
-// key of a job file or a field of Spec is neither here nor in the first release.
+// Features lists the keys that jobs have gained at these levels.
 var Features = []Feature{
 	{Key: "schedule.missed_max", Level: 4, Used: func(s *Spec) bool { return s.Schedule != nil && s.Schedule.MissedMax != 0 }},
 	Optional,

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/mentions"
+	"lanjobs/task/text/names"
 )
 
 // privateFolder is the folder in which one task or the setup of a stage starts. It knows which files are there, and which the script names.
@@ -93,12 +94,12 @@ func (f *privateFolder) pathsOf(words []string) (names []string) {
 
 // writes reports whether the script makes a name, or a folder above it.
 func (f *privateFolder) writes(name string) bool {
-	return slices.ContainsFunc(f.written, func(made string) bool { return isWithin(name, made) })
+	return slices.ContainsFunc(f.written, func(made string) bool { return names.IsWithin(name, made) })
 }
 
 // gets reports whether the folder starts with a file, or with a file in a folder of this name.
 func (f *privateFolder) gets(name string) bool {
-	leadsToIt := func(l task.Link) bool { return isWithin(strings.ToLower(name), strings.ToLower(l.Name)) }
+	leadsToIt := func(l task.Link) bool { return names.IsWithin(strings.ToLower(name), strings.ToLower(l.Name)) }
 	return f.sent.has(name) || slices.ContainsFunc(f.Links, leadsToIt) || f.receives(name)
 }
 
@@ -162,7 +163,7 @@ func (set fileSet) has(name string) bool {
 func covers(patterns []string, name string, vars []task.KV) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		pattern = path.Clean(asPattern(pattern, vars))
-		isFolder := !glob.HasWildcard(pattern) && isWithin(name, pattern)
+		isFolder := !glob.HasWildcard(pattern) && names.IsWithin(name, pattern)
 		if isFolder || glob.Match(pattern, name) {
 			return true
 		}
@@ -184,9 +185,4 @@ func asPattern(template string, vars []task.KV) string {
 		return "*", true
 	})
 	return pattern
-}
-
-func isWithin(name, folder string) bool {
-	rest, found := strings.CutPrefix(name, folder)
-	return found && (rest == "" || rest[0] == '/')
 }

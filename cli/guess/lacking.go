@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/spec/mentions"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/names"
 )
 
 // This file is for a task that starts in a private folder, and needs a file that it does not get. A word of a command may be an input, an
@@ -171,13 +172,13 @@ func withoutRepeats(names []string) (first []string) {
 // mostListed is how many files an advice lists. For more, it names the job's folder.
 const mostListed = 50
 
-// unsent returns the finding for those of some names that are in the job's folder, and are not sent.
-func (f *privateFolder) unsent(names []string) Finding {
+// unsent returns the finding for those of some paths that are in the job's folder, and are not sent.
+func (f *privateFolder) unsent(paths []string) Finding {
 	found := Finding{Kind: UnsentFiles}
 	var shown []string
-	for _, name := range names {
+	for _, name := range paths {
 		matches := f.job.filesHere(name)
-		isCovered := slices.ContainsFunc(shown, func(earlier string) bool { return isWithin(name, earlier) })
+		isCovered := slices.ContainsFunc(shown, func(earlier string) bool { return names.IsWithin(name, earlier) })
 		if len(matches) == 0 || isCovered || slices.ContainsFunc(matches, f.gets) {
 			continue
 		}

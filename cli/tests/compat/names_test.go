@@ -160,8 +160,8 @@ func TestEveryKeyHasALevel(t *testing.T) {
 		covers := func(f task.Feature) bool {
 			return key == f.Key || strings.HasPrefix(key, f.Key+".") || strings.HasPrefix(key, f.Key+": ")
 		}
-		if !slices.ContainsFunc(task.Features, covers) {
-			t.Errorf("the job-file key %s has no level: add a row to task.Features", key)
+		if !slices.ContainsFunc(task.NewFeatures, covers) {
+			t.Errorf("the job-file key %s has no level: add a row to task.NewFeatures", key)
 		}
 	}
 }
@@ -184,7 +184,7 @@ func TestEverySpecFieldHasALevel(t *testing.T) {
 				t.Errorf("the spec field %s needs omitempty or omitzero: earlier versions refuse every job that has it", path+name)
 			default:
 				if setAll(inner); spec.Newest().Level == task.FirstLevel {
-					t.Errorf("the spec field %s has no level: add a row to task.Features whose Used sees it", path+name)
+					t.Errorf("the spec field %s has no level: add a row to task.NewFeatures whose Used sees it", path+name)
 				}
 			}
 			field.SetZero()
