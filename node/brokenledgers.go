@@ -83,6 +83,13 @@ func (b *brokenLedgers) hear(_ context.Context, from task.NodeID, q *transport.B
 	return &transport.Ack{}, nil
 }
 
+// forget drops the report of a member that has started again. If its ledger still breaks, it reports that anew.
+func (b *brokenLedgers) forget(id task.NodeID) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.heard, id)
+}
+
 // causes returns why each member that has reported lately cannot read the ledger.
 func (b *brokenLedgers) causes() map[task.NodeID]string {
 	b.mu.Lock()

@@ -48,6 +48,7 @@ func (c *Core) ServeCall(ctx context.Context, from task.NodeID, method transport
 		return c.parts.Local.ServeCall(ctx, from, method, body)
 	case method == transport.MethodRegister:
 		c.noteRegistration(from)
+		c.broken.forget(from)
 		defer c.Voters.Registered(from, c.wasStopped(from))
 	}
 	return c.leader.ServeCall(ctx, from, method, body)

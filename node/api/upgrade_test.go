@@ -37,10 +37,12 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 	old := mixed.state.Nodes.Get("n3").Info
 	old.Level = task.OldestLevel - 1
 	mixed.do(0, &fsm.RegisterNode{Info: old, Incarnation: 3})
-	mixed.ask("POST", "/v1/upgrade?dry_run=1", good).problem(409, "conflict", "nas gets no work")
+	mixed.ask("POST", "/v1/upgrade?dry_run=1", good).problem(409, "conflict", "the level of nas")
+	mixed.do(0, &fsm.RaiseLevel{Level: fsm.Level})
+	mixed.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.5.0", fsm.Level+1, allSystems...)).ok(nil) // nas is too old to hold it back
 	c := upgradable(t)
 	c.ask("POST", "/v1/upgrade", upgradeBody("1.3.9", fsm.Level, allSystems...)).problem(409, "conflict", "Use 1.4.0 or a newer version")
-	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level+3, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level+2))
+	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level+2, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level+1))
 	c.ask("POST", "/v1/upgrade", upgradeBody("3.0.0", fsm.Level-1, allSystems...)).problem(409, "conflict", fmt.Sprintf("a version of level %d", fsm.Level))
 	for body, words := range map[string]string{
 		upgradeBody("1.5.0", fsm.Level, "linux/amd64"):                "no program for darwin/amd64 (mini-1, mini-2), windows/amd64 (pc-win)",
@@ -63,15 +65,15 @@ func TestRefusedUpgradesChangeNothing(t *testing.T) {
 }
 
 // The oldest node would fetch the program, refuse it, and stop the upgrade half-way.
-func TestUpgradeSkipsALevelOnlyIfEveryMemberCan(t *testing.T) {
+func TestUpgradeNeedsALevelThatEveryMemberAccepts(t *testing.T) {
 	c := upgradable(t)
-	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level+2, allSystems...)).ok(nil)
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level+1, allSystems...)).ok(nil)
 	old := c.state.Nodes.Get("n3").Info
 	old.Level = task.OldestLevel
 	c.do(0, &fsm.RegisterNode{Info: old, Incarnation: 3})
-	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", task.OldestLevel+2, allSystems...)).ok(nil)
-	advice := fmt.Sprintf("First upgrade to a version of level %d", task.OldestLevel+2)
-	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", task.OldestLevel+3, allSystems...)).problem(409, "conflict", advice)
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level, allSystems...)).ok(nil)
+	advice := fmt.Sprintf("First upgrade to a version of level %d", fsm.Level)
+	c.ask("POST", "/v1/upgrade?dry_run=1", upgradeBody("1.6.0", fsm.Level+1, allSystems...)).problem(409, "conflict", advice)
 }
 
 func TestAnUpgradeShowsInStatus(t *testing.T) {

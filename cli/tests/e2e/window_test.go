@@ -121,7 +121,9 @@ func TestProcStoppedClusterUpgradesFromEveryRelease(t *testing.T) {
 		l.Must(c, "restart")
 		l.Ends(a, pinned, task.JobSucceeded, harness.Patience)
 		l.Want(c, exit.Done, "printed before", "logs", "before")
-		readies(l, a, len(l.Nodes), harness.Patience)
+		if v := l.Status(a); v.Health != apitype.Healthy || len(v.Alerts) > 0 {
+			t.Errorf("after the last upgrade, the cluster is %s, with the alerts %+v", v.Health, v.Alerts)
+		}
 	})
 }
 

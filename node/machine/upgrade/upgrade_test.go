@@ -87,7 +87,7 @@ func TestTheLastMachineCanGoBack(t *testing.T) {
 }
 
 // The upgradeCluster fails if a program starts in a cluster of a higher level than its own.
-func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
+func TestUpgradeToTheNextLevelIsRolledBackOrKept(t *testing.T) {
 	run(t, two, func(l *upgradeCluster) {
 		wantLevel := func(want int) {
 			l.set(func() {
@@ -97,7 +97,7 @@ func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
 			})
 		}
 		next := good("1.2.0")
-		next.Level += 2
+		next.Level++
 		bad := next
 		bad.Fault = crashes
 		l.want(bad)
@@ -117,7 +117,7 @@ func TestUpgradeThatSkipsALevelIsRolledBackOrKept(t *testing.T) {
 		l.want(next)
 		l.await(task.UpgradeDone)
 		l.check("1.2.1", "1.2.1")
-		wantLevel(fsm.Level + 2)
+		wantLevel(fsm.Level + 1)
 	})
 }
 

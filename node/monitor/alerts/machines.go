@@ -164,6 +164,9 @@ func leaderChanged(l *scan) {
 }
 
 func ledgerBroken(l *scan, n *fsm.Node) {
+	if l.State.Nodes.TooOld(n.Info.Level) { // its data is whole, and the status says how to upgrade it
+		return
+	}
 	// A machine that was stopped reports nothing. Its alert stays open until it is online again.
 	if cause, reported := l.Broken[n.Info.ID]; reported || !n.Online && l.open(LedgerBroken, l.machine(n)) {
 		a := Broken(n.Name(), cause, l.wall)
