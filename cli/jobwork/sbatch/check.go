@@ -64,10 +64,11 @@ var (
 	itemVariable = lazy.Regexp(`LANJOBS_(SHARD\b|ITEM|RANGE_)`)
 
 	// These patterns say how a script reads the index, which their comments call INDEX.
-	orArgument  = indexPattern(`\$\{INDEX:?[-=]"?\$\{?[1-9]|\$\{[1-9]:?-"?\$\{?INDEX`) // ${INDEX:-$1} or ${1:-$INDEX}
-	orVariable  = indexPattern(`\$\{INDEX:?[-=][^}]*\$|\$\{\w+:?[-=]"?\$\{?INDEX`)     // ${INDEX:-$N} or ${N:-$INDEX}
-	testsIndex  = indexPattern(`-[znv] +"?\$?\{?INDEX`)                                // [ -z "$INDEX" ]
-	setsDefault = indexPattern(`INDEX="?\$\{?INDEX`)                                   // INDEX=${INDEX:-1}
+	orArgument   = indexPattern(`\$\{INDEX:?[-=]"?\$\{?[1-9]|\$\{[1-9]:?-"?\$\{?INDEX`) // ${INDEX:-$1} or ${1:-$INDEX}
+	orVariable   = indexPattern(`\$\{INDEX:?[-=][^}]*\$|\$\{\w+:?[-=]"?\$\{?INDEX`)     // ${INDEX:-$N} or ${N:-$INDEX}
+	testsIndex   = indexPattern(`-[znv] +"?\$?\{?INDEX`)                                // [ -z "$INDEX" ]
+	expandsIndex = indexPattern(`\$\{?INDEX`)                                           // $INDEX in any form
+	setsDefault  = indexPattern(`INDEX="?\$\{?INDEX`)                                   // INDEX=${INDEX:-1}
 )
 
 func indexPattern(pattern string) func(text string) bool {
@@ -99,14 +100,15 @@ func (s *script) assignsIndex() bool {
 // hasOtherIndex reports whether a script can take its index from elsewhere, and the stage gives it one there.
 func (st *stage) hasOtherIndex(s *script) bool {
 	code := s.code()
-	if len(s.args) > 0 && orArgument(code) {
-		return true
-	}
-	if !st.hasList {
-		return false
-	}
-	passed := slices.Concat(s.args, task.Map(st.Env, func(variable task.KV) string { return variable.Value }))
-	getsItem := slices.ContainsFunc(passed, itemVariable().MatchString)
-	isOptional := orVariable(code) || testsIndex(code)
-	return itemVariable().MatchString(code) || getsItem && isOptional
+	variables := slices.Concat(st.Env, s.env)
+	passed := slices.Concat(s.args, task.Map(variables, func(variable task.KV) string { return variable.Value }))
+
+	readsItem := st.hasList && itemVariable().MatchString(code)
+	getsItem := st.hasList && slices.ContainsFunc(passed, itemVariable().MatchString)
+	mayLackIndex := orVariable(code) || testsIndex(code) || !expandsIndex(code)
+	takesArgument := len(s.args) > 0 && (orArgument(code) || testsIndex(code) && strings.Contains(code, "$1"))
+	takesVariable := slices.ContainsFunc(variables, func(variable task.KV) bool {
+		return orVariable(code) && strings.Contains(code, "$"+variable.Name)
+	})
+	return readsItem || getsItem && mayLackIndex || takesArgument || takesVariable
 }

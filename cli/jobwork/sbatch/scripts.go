@@ -25,6 +25,7 @@ type script struct {
 	name  string // for messages
 	text  string
 	args  []string
+	env   []task.KV    // the variables that its command sets
 	calls []shell.Call // none unless sh can parse the text
 }
 
@@ -66,7 +67,7 @@ func readStage(spec *task.StageSpec, f folder) *stage {
 func (st *stage) add(own *script, f folder) {
 	st.scripts = append(st.scripts, own)
 	for _, call := range own.calls {
-		words, _ := unwrap(call.Words)
+		words, env := unwrap(call.Words)
 		text, isInline := shell.InlineScript(words)
 		at := scriptIn(words)
 		switch {
@@ -77,18 +78,18 @@ func (st *stage) add(own *script, f folder) {
 		case len(words) == 2 && words[0] == "cd":
 			f = f.enter(words[1])
 		case at >= 0:
-			st.addFile(words[at], words[at+1:], f)
+			st.addFile(words[at], words[at+1:], slices.Concat(call.Assigns, env), f)
 		}
 	}
 }
 
 // addFile adds a script for Slurm. The files that it sources count as a part of it, because they may set its index.
-func (st *stage) addFile(name string, args []string, f folder) {
+func (st *stage) addFile(name string, args []string, env []task.KV, f folder) {
 	text := f.read(name)
 	if !strings.Contains(text, "#SBATCH") && !strings.Contains(text, indexVar) {
 		return
 	}
-	s := &script{name: task.ShowFile(name), text: text, args: args, calls: shell.OutlineOf(text).Calls}
+	s := &script{name: task.ShowFile(name), text: text, args: args, env: env, calls: shell.OutlineOf(text).Calls}
 	st.scripts = append(st.scripts, s)
 	for _, call := range s.calls {
 		if len(call.Words) > 1 && isSource(call.Words[0]) {
@@ -133,6 +134,9 @@ func operandIn(words []string) int {
 // wrappers run the command that follows their flags, numbers and assignments.
 var wrappers = []string{"env", "exec", "ionice", "nice", "nohup", "setsid", "stdbuf", "time", "timeout"}
 
+// flagsWithWord are the flags of wrappers whose value is no number, as in timeout -s KILL.
+var flagsWithWord = []string{"-s", "--signal", "-u", "--unset"}
+
 // unwrap returns the command behind programs such as env and nice, and the variables that they set.
 func unwrap(words []string) (command []string, variables []task.KV) {
 	if len(words) == 0 || !slices.Contains(wrappers, path.Base(words[0])) {
@@ -141,8 +145,9 @@ func unwrap(words []string) (command []string, variables []task.KV) {
 	for i, word := range words {
 		name, value, isAssignment := strings.Cut(word, "=")
 		isFlagOrNumber := strings.IndexAny(word, "-0123456789") == 0
+		isValueOfFlag := i > 0 && slices.Contains(flagsWithWord, words[i-1])
 		switch {
-		case isFlagOrNumber:
+		case isFlagOrNumber, isValueOfFlag:
 		case isAssignment:
 			variables = append(variables, task.KV{Name: name, Value: value})
 		case !slices.Contains(wrappers, path.Base(word)):
