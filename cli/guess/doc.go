@@ -26,7 +26,7 @@
 //	output   which files a failed attempt says that it has not found
 //
 // A missing file usually fails its task, so Job.Lacking waits for that failure, and takes the task's output as evidence. Job.Findings
-// names a file before the run only if no failure would show it: a pipe hides the failure, an old copy stands in for a result, or the job
+// names a file before the run only if no failure would show it: the shell hides the failure, an old copy stands in for a result, or the job
 // is a schedule.
 //
 // # Add a guess

@@ -90,11 +90,11 @@ func (s *stage) unnoticedLacks() []Finding {
 		return slices.Concat(f.lacks(named), setup.lacks(setup.named()))
 	}
 	oldResults := slices.DeleteFunc(named, func(name string) bool { return !f.isOldResult(name) })
-	return f.lacks(slices.Concat(oldResults, f.withoutResults(f.namedBeforePipes())))
+	return f.lacks(slices.Concat(oldResults, f.withoutResults(f.namedWhereHidden())))
 }
 
-// namedBeforePipes returns the paths in the commands whose failure a pipe hides. It leaves out what an earlier command may have made.
-func (f *privateFolder) namedBeforePipes() (hidden []string) {
+// namedWhereHidden returns the paths in the commands whose failure the shell hides. It leaves out what an earlier command may have made.
+func (f *privateFolder) namedWhereHidden() (hidden []string) {
 	earlier := map[string]bool{}
 	for _, c := range f.callsHere() {
 		for _, name := range f.namesIn(c) {

@@ -97,6 +97,10 @@ func TestOnlyALackThatNoFailureWouldShowIsNotedBeforeTheRun(t *testing.T) {
 	dir := newProject(t)
 	for job, want := range map[string]string{
 		"run: sort in.txt | wc -l":                                              "files: [in.txt]",
+		`run: echo "n=$(wc -l < in.txt)"`:                                       "files: [in.txt]",
+		"run: for x in $(cat in.txt); do fit $x; done":                          "files: [in.txt]",
+		"run: for f in *_1.fq.gz; do fit $f; done":                              "*_1.fq.gz",
+		"run: n=$(cat in.txt)":                                                  "",
 		"run: n=$(sort < in.txt | wc -l)":                                       "files: [in.txt]",
 		"command: [bash, -c, 'python3 prepare.py | tee tmp.txt']":               "files: [prepare.py]",
 		"shards: {items: [s1, s2]}\nrun: zcat ${LANJOBS_ITEM}_1.fq.gz | wc":     `files: ["{}_1.fq.gz"]`,

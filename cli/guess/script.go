@@ -29,7 +29,7 @@ type script struct {
 type call struct {
 	shell.Call
 	code     string // a program text that is not parsed, such as one in Python
-	isHidden bool   // a pipe hides its failure
+	isHidden bool   // its failure does not fail the script
 }
 
 func (c call) program() string {
@@ -78,7 +78,7 @@ type reading struct {
 	toBash   string      // how to let bash run it; "" unless plain sh runs it
 	input    shell.Input // its standard input
 	pipefail bool        // a pipe fails if any of its commands does
-	isHidden bool        // a pipe hides the failure of the whole text
+	isHidden bool        // the failure of the whole text is hidden
 	depth    int         // how many texts enclose it
 }
 
@@ -115,7 +115,10 @@ func (s *script) readCall(written shell.Call, how reading) {
 	if len(s.calls) >= maxCalls {
 		return
 	}
-	c := call{Call: written, isHidden: how.isHidden || written.IsPiped && !how.pipefail}
+	c := call{Call: written}
+	isHiddenByPipe := written.IsPiped && !how.pipefail
+	isLoop := c.program() == "for" // it takes a pattern without a match for a word
+	c.isHidden = how.isHidden || isHiddenByPipe || written.IsWord || isLoop
 	c.Words = s.unwrap(c.Words)
 	if c.Input == shell.ScriptInput {
 		c.Input = how.input

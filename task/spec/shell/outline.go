@@ -31,6 +31,7 @@ type Call struct {
 	Documents []string  // the here-documents
 	Input     Input
 	IsPiped   bool // it stands before a |, which may hide its failure
+	IsWord    bool // it stands in a $(…) among the words of another command, which hides its failure
 }
 
 // A Variable is a place where a script reads a variable.
@@ -55,10 +56,11 @@ func OutlineOf(script string) (o Outline) {
 	o.BashWords = bashWordsOf(file)
 	inputs := inputsOf(file)
 	piped := pipedIn(file)
+	inWords := substitutedIn(file)
 	syntax.Walk(file, func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.Stmt:
-			o.addCall(n, inputs[n], piped[n])
+			o.addCall(n, Call{Input: inputs[n], IsPiped: piped[n], IsWord: inWords[n]})
 		case *syntax.ParamExp:
 			o.addVariable(n)
 		}
@@ -69,10 +71,10 @@ func OutlineOf(script string) (o Outline) {
 	return o
 }
 
-func (o *Outline) addCall(statement *syntax.Stmt, input Input, isPiped bool) {
-	c := commandOf(statement.Cmd)
-	c.Input = input
-	c.IsPiped = isPiped
+// addCall adds a statement. c says where it stands.
+func (o *Outline) addCall(statement *syntax.Stmt, c Call) {
+	command := commandOf(statement.Cmd)
+	c.Words, c.Assigns = command.Words, command.Assigns
 	for _, r := range statement.Redirs {
 		switch {
 		case r.Hdoc != nil:
@@ -152,21 +154,43 @@ func isPipe(n *syntax.BinaryCmd) bool { return n.Op == syntax.Pipe || n.Op == sy
 // pipedIn returns the statements before each pipe, with all that they enclose.
 func pipedIn(file *syntax.File) map[*syntax.Stmt]bool {
 	piped := map[*syntax.Stmt]bool{}
-	mark := func(node syntax.Node) bool {
+	for node := range syntax.Preorder(file) {
+		if n, isBinary := node.(*syntax.BinaryCmd); isBinary && isPipe(n) {
+			syntax.Walk(n.X, marker(piped))
+		}
+	}
+	return piped
+}
+
+// substitutedIn returns the statements inside the arguments of commands and the words of loops.
+func substitutedIn(file *syntax.File) map[*syntax.Stmt]bool {
+	inside := map[*syntax.Stmt]bool{}
+	for node := range syntax.Preorder(file) {
+		var words []*syntax.Word
+		switch n := node.(type) {
+		case *syntax.CallExpr:
+			words = n.Args
+		case *syntax.WordIter:
+			words = n.Items
+		}
+		for _, word := range words {
+			syntax.Walk(word, marker(inside))
+		}
+	}
+	return inside
+}
+
+// marker returns a function for syntax.Walk that adds statements to a set. It does not enter one twice.
+func marker(set map[*syntax.Stmt]bool) func(syntax.Node) bool {
+	return func(node syntax.Node) bool {
 		statement, isStatement := node.(*syntax.Stmt)
 		if !isStatement {
 			return true
 		}
-		isNew := !piped[statement]
-		piped[statement] = true
+		isNew := !set[statement]
+		set[statement] = true
 		return isNew
 	}
-	for node := range syntax.Preorder(file) {
-		if n, isBinary := node.(*syntax.BinaryCmd); isBinary && isPipe(n) {
-			syntax.Walk(n.X, mark)
-		}
-	}
-	return piped
 }
 
 // lastProgram returns the program at the end of a pipeline, or "" if a group or a loop stands there.
