@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/recipe"
 )
 
@@ -118,7 +119,12 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 	if comparesFiles { // other jobs need no request for it
 		options.Home = here().node
 	}
-	jobs, diags := jobfile.LoadAll(f.Name, f.Text, options)
+	text := f.Text
+	isRunOfSchedule := l.Call.Machine.Getenv(origin.ArgumentsVar) != ""
+	if isRunOfSchedule { // the file is a part of a stored schedule, and nobody is there to correct it
+		text = []byte(jobfile.Migrated(string(text)))
+	}
+	jobs, diags := jobfile.LoadAll(f.Name, text, options)
 	for i, job := range jobs {
 		job.Spec.Dir, job.Spec.BuiltIn = f.Dir, f.IsRecipe
 		jobs[i].Notes = append(job.Notes, jobtext.Notes(job.Writing)...)

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"lanjobs/cli/terminal/exit"
@@ -45,4 +47,17 @@ func TestScheduledSyncFailsIfItCannotStoreItsCounts(t *testing.T) {
 		t.Error("the run has succeeded without its counts")
 	}
 	b.wants("stderr", b.err.String(), "cannot store how many files have failed")
+}
+
+func TestScheduledLineStillReadsAFileWithAFormerKey(t *testing.T) {
+	b := newFakeMachine(t)
+	file := filepath.Join(t.TempDir(), "nightly.yaml")
+	if err := os.WriteFile(file, []byte("name: nightly\nretry: {permanent_on: [3]}\nrun: exit 3\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.expect(exit.BadUsage, "run", "--dry-run", file)
+	b.wants("stderr", b.err.String(), "exit_codes")
+
+	b.env[origin.ArgumentsVar] = origin.EncodeArguments([]string{file})
+	b.expect(exit.Done, "run", "--dry-run", file)
 }

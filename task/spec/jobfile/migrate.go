@@ -177,13 +177,26 @@ func (e editor) migrateWake(root *yaml.Node) {
 		}
 		remove(root, k.name)
 	}
-	wake := treeOf(`shards: {items: []}
-command: [lanjobs, node, wake, "${LANJOBS_ITEM}"]
-exit_codes: {1-255: ok}`)
+	wake := treeOf(wakeStage)
 	valueOf(wake, "shards", "items").Content = task.Map(machines.Content, func(n *yaml.Node) *yaml.Node { return textNode(n.Value) })
 	wake.Content = slices.Insert(wake.Content, 0, plainNode("name"), textNode(legacy.WakeName(stageNames)))
 	list := &yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Content: slices.Insert(stages, 0, wake)}
 	e.put(root, "", setting{path: []string{"stages"}, value: list})
+}
+
+// wakeStage is the stage that replaces schedule.wake, without its name and its machines.
+const wakeStage = `shards: {items: []}
+command: [lanjobs, node, wake, "${LANJOBS_ITEM}"]
+exit_codes: {1-255: ok}`
+
+// isFormerWake reports whether a stage is that of migrateWake. It is no part of the job's work, so only a --set that names it changes it.
+func isFormerWake(stage *yaml.Node) bool {
+	own := treeOf(wakeStage)
+	isAsMigrated := func(key string) bool {
+		value := valueOf(stage, key)
+		return value != nil && sameValue(value, valueOf(own, key))
+	}
+	return isAsMigrated("command") && isAsMigrated("exit_codes")
 }
 
 // harmlessToWake are the keys that stay at the top level. They do not change the stage that wakes, and some stages may not have them as their own.

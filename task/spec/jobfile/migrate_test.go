@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -116,5 +117,23 @@ func TestReadersOfStoredTextMigrateIt(t *testing.T) {
 	spec, diags := WithLimits(stored, map[string]string{"stages.b.timeout": "2h"})
 	if len(diags) > 0 || !strings.Contains(spec.Source, "timeout: 2h}") {
 		t.Errorf("got %+v, %v, want a timeout in the stage", spec, diags)
+	}
+}
+
+func TestEditOfAStoredScheduleLeavesItsWakeAlone(t *testing.T) {
+	stored := Migrated("name: a\nschedule: {every: 1d, wake: [nas]}\nrun: echo old\n")
+	before, diags := Load("job.yaml", []byte(stored), Options{})
+	if len(diags) > 0 {
+		t.Fatal(diags)
+	}
+	after, diags := Load("job.yaml", []byte(stored), Options{Set: map[string]string{"placement.require": "[node=nas]", "run": "echo new", "shards": "3"}})
+	if len(diags) > 0 {
+		t.Fatal(diags)
+	}
+	if !reflect.DeepEqual(after.Stages[0], before.Stages[0]) {
+		t.Errorf("the stage that wakes has become %+v, want %+v", after.Stages[0], before.Stages[0])
+	}
+	if work := after.Stages[1]; work.Run != "echo new" || work.Shards != 3 || len(work.Require) != 1 {
+		t.Errorf("the work lacks the settings: %+v", work)
 	}
 }

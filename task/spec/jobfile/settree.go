@@ -63,6 +63,10 @@ func (e editor) apply(root *yaml.Node, s setting) {
 		e.put(stages[named], "", s)
 	case k.in != inWork || stages[0] == root || isAllFiles:
 		e.put(root, "", s)
+	case isFormerWake(stages[0]): // it must not inherit the setting
+		for _, stage := range stages[1:] {
+			e.put(stage, "", s)
+		}
 	case !(&scope{outer: &scope{}}).inherits(strings.Join(s.path, ".")):
 		for _, stage := range stages {
 			e.put(stage, "", s)
