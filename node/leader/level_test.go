@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -118,6 +119,9 @@ func TestClusterThatIsHeldBackNoticesWhoIsOffline(t *testing.T) {
 	lead(t, func(o *office) {
 		o.hasOldMember("nas", task.OldestLevel-1, "0.12.0")
 		o.hasOldMember("laptop", task.OldestLevel, task.OldestRelease)
+		if _, err := o.l.Propose(context.Background(), &fsm.SubmitJob{}); !errors.Is(err, task.ErrConflict) {
+			t.Errorf("while the laptop runs, a submit got %v, want a final refusal", err)
+		}
 		time.Sleep(2 * plan.RegistrationTTL.Duration())
 		o.log.Read(func(s *fsm.State) {
 			if !s.Nodes.MayRaiseLevel() {

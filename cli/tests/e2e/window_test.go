@@ -170,6 +170,7 @@ func TestProcThreeVersionsNameTheOldMachine(t *testing.T) {
 	first, last := l.Node("a"), l.Node("b")
 	const namesC = "the level of c, which last ran"
 	l.Want(first, exit.Conflict, namesC, "run", "--", "true")
+	l.Want(first, exit.Conflict, namesC, "restart")
 
 	replace(first, "")
 	awaitNotice(l, first, namesC)

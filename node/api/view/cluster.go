@@ -42,6 +42,9 @@ func (v *View) ClusterView() apitype.ClusterView {
 	if faults := v.faultsThatStopAllWork(out.Nodes); faults != "" && out.Health != apitype.NoLeader {
 		out.Health, out.Sentence = apitype.Degraded, "no machine can take work ("+faults+"); "+out.Sentence
 	}
+	if old := v.Nodes.HoldingBack(); old != nil && out.Health != apitype.NoLeader {
+		out.Health, out.Sentence = apitype.Degraded, "no work starts at the level of "+old.Name()+"; "+out.Sentence
+	}
 	if v.leader != "" {
 		out.Leader, out.LeaderName = v.leader, v.Nodes.NameOf(v.leader)
 	}

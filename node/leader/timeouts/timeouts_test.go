@@ -75,7 +75,9 @@ func TestFailFastStopsTheRest(t *testing.T) {
 
 func TestOldJobsAreCollectedByAgeAndByNumber(t *testing.T) {
 	tier.Slow(t)
-	s := plantest.NewLedger(t, plantest.Node("a"))
+	member := plantest.Node("a")
+	member.Level = fsm.Level
+	s := plantest.NewLedger(t, member)
 	n := task.MaxFinishedJobs + 10
 	for i := range n {
 		id := fmt.Sprintf("j%05d", i)

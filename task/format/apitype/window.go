@@ -35,6 +35,14 @@ func (v *ClusterView) VersionProblem() *task.Problem {
 			return task.OldMemberProblem(n.Name, n.Version)
 		}
 	}
+	return v.LevelProblem()
+}
+
+// LevelProblem returns an error that names an old machine if the cluster's level is too low for this version, and otherwise nil.
+func (v *ClusterView) LevelProblem() *task.Problem {
+	if p := v.OldLeaderProblem(); p != nil {
+		return p
+	}
 	if old := v.TooOld(); len(old) > 0 {
 		return task.HeldBackProblem(old[0].Name, old[0].Version)
 	}

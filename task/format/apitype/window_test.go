@@ -7,7 +7,7 @@ import (
 	"lanjobs/task"
 )
 
-func TestVersionProblemNamesAnOldLeaderOrAnOldAnsweringMember(t *testing.T) {
+func TestVersionProblemNamesTheOldMachine(t *testing.T) {
 	for name, x := range map[string]struct {
 		level        int
 		leader, self task.NodeID
@@ -16,8 +16,8 @@ func TestVersionProblemNamesAnOldLeaderOrAnOldAnsweringMember(t *testing.T) {
 	}{
 		"an old leader":            {task.OldestLevel - 1, "nas", "pc", "new", "the leader nas runs lanjobs old"},
 		"an old member answers":    {task.OldestLevel - 1, "pc", "nas", "old", "nas gets no work"},
-		"that member was upgraded": {task.OldestLevel - 1, "pc", "nas", "new", ""},
-		"an old member sleeps":     {task.OldestLevel - 1, "pc", "pc", "new", ""},
+		"that member was upgraded": {task.OldestLevel - 1, "pc", "nas", "new", "the level of nas"},
+		"an old member sleeps":     {task.OldestLevel - 1, "pc", "pc", "new", "the level of nas"},
 		"a leader that mixes":      {task.OldestLevel, "nas", "nas", "old", ""},
 	} {
 		v := ClusterView{Level: x.level, Leader: x.leader, Self: x.self, Version: x.version, HeldBackBy: []string{HeldBack("nas", "old")},
