@@ -140,7 +140,7 @@ var excuses = []struct {
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
 		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "exit 3"},
-		{"other-tools.md", "--each"}, {"other-tools.md", "submit --wait"}, {"other-tools.md", "--lines -"},
+		{"other-tools.md", "--each"}, {"other-tools.md", "TASK_ID=3"}, {"other-tools.md", "--lines -"},
 		{"schedules.md", "name: nightly"}, {"schedules.md", "name: report"}, {"schedules.md", "name: billing"},
 		{"setup-scripts.md", "name: sweep"}, {"setup-scripts.md", "--setup-files"}, {"sweeps.md", " -k "}, {"sync.md", "--dry-run"},
 		{"tasks.md", "name: greet"}, {"upgrade.md", "name: update"},

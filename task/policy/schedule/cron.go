@@ -73,6 +73,7 @@ func parseCron(text string, say func(message, suggestion string)) cron {
 // fiveFieldsAdvice is for an expression of Quartz or Spring. Whoever cuts off its end instead of its seconds gets a valid expression with
 // other times, and so does whoever keeps its numbers of weekdays.
 const fiveFieldsAdvice = "write the five fields from the minute to the weekday: leave out the seconds, which other tools put first, " +
+	"and any year, user or command; " +
 	`write * for ?, and write weekdays as names, as in "30 9 * * mon-fri"`
 
 // ignoreError stands in for say where another caller reports the errors.

@@ -9,7 +9,7 @@ import (
 
 var (
 	version string
-	mark    = "\x00the level of this lanjobs:\x0e"
+	mark    = "\x00the level of this lanjobs:\x10"
 	fault   string // "mute" makes even the command version fail
 )
 
