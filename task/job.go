@@ -53,7 +53,7 @@ type Spec struct {
 	// Origins has the paths of the input files and folders that are not in Dir, by their names in the job. Like Dir, it is not stored.
 	Origins map[string]string `json:"-"`
 	Into    string            `json:"-"` // the folder for the results, if the submitting command does not write them into the current one
-	BuiltIn bool              `json:"-"` // the job is a recipe, whose hints an older cluster can do without
+	BuiltIn bool              `json:"-"` // the job is a recipe
 	// Incidental has the input files that are sent only because a node_modules keeps its hidden folders. They outdate no result of --sync.
 	Incidental map[string]bool `json:"-"`
 }

@@ -24,11 +24,12 @@ func TestShardRunsOnlyOnTheListedFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	stored := []task.KV{{Name: "_LANJOBS_LISTED_ON", Value: "elsewhere"}, {Name: "_LANJOBS_LISTED_0", Value: string(fingerprint)}}
 	for item, want := range map[string]task.End{"same": task.EndExited, "other": task.EndUnmet, "missing": task.EndUnmet} {
 		a := b.assignment()
 		a.Item, a.Shard = item, 0
 		spec := job(func(s *task.StageSpec) {
-			s.Run, s.Workdir, s.Paths, s.Env = "! env | grep LISTED", dir, []string{dir}, listed.Vars("elsewhere", []listed.Print{fingerprint})
+			s.Run, s.Workdir, s.Paths, s.Env = "! env | grep LISTED", dir, []string{dir}, stored
 		})
 		if o := b.exit(b.startAs(a, spec, far())).Outcome; o.End != want || o.ExitCode != 0 {
 			t.Errorf("%s: %s", item, o)

@@ -68,7 +68,7 @@ func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string
 }
 
 // confirm makes the copied results survive a power cut, and tells the cluster which it may delete when it needs their space. If telling
-// fails, the next call tries again. An older cluster refuses, and so does any cluster for a viewer; it then just keeps the files.
+// fails, the next call tries again. The cluster refuses a viewer, and then just keeps the files.
 func (r *Results) confirm(ctx context.Context) {
 	r.History.save()
 	for folder, all := range r.unconfirmed.take() {

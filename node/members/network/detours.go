@@ -43,7 +43,7 @@ func (n *Network) NeedsDetour(id task.NodeID) bool {
 	return n.Joined() && n.relay.Port(id).NeedsDetour()
 }
 
-// HasDetour reports whether a member could be reached if its port were blocked. That is false for older versions.
+// HasDetour reports whether a member could be reached if its port were blocked.
 func (n *Network) HasDetour(id task.NodeID) bool { return n.Joined() && n.relay.HasDetour(id) }
 
 // Connected returns the members that keep a control connection to this node open.

@@ -30,7 +30,7 @@ func TestPrintsOfDifferentFilesDiffer(t *testing.T) {
 
 func TestTakeFindsTheFingerprintOfAShard(t *testing.T) {
 	own := []task.KV{{Name: "A", Value: "b"}}
-	env := slices.Concat(own, Vars("mini", append(slices.Repeat([]Print{"aaaa"}, perVar+1), "last")))
+	env := slices.Concat(own, []task.KV{{Name: varHome, Value: "mini"}, {Name: varPrefix + "0", Value: strings.Repeat("aaaa", perVar)}, {Name: varPrefix + "1", Value: "aaaalast"}})
 	for _, c := range []struct {
 		machine string
 		shard   int

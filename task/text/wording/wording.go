@@ -20,17 +20,12 @@ func Plural(n int, one, many string) string {
 }
 
 // AndList joins words as in "a, b and c".
-func AndList(words []string) string { return list(words, " and ") }
-
-// OrList joins words as in "a, b or c".
-func OrList(words []string) string { return list(words, " or ") }
-
-func list(words []string, beforeLast string) string {
+func AndList(words []string) string {
 	last := len(words) - 1
 	if last < 1 {
 		return strings.Join(words, "")
 	}
-	return strings.Join(words[:last], ", ") + beforeLast + words[last]
+	return strings.Join(words[:last], ", ") + " and " + words[last]
 }
 
 // FirstFew joins the first texts and says how many more there are.
