@@ -80,7 +80,11 @@ func doctorNamesOldMachine(l *harness.Lab, n, old *harness.Member) {
 		return f.Level == apitype.LevelBad && strings.Contains(f.Text, task.OldestRelease) && strings.Contains(f.Text, " "+old.Name+" ")
 	}
 	if !l.Ask(n, &report, "doctor") || !slices.ContainsFunc(report.Items[0].Findings, namesIt) {
-		l.T.Errorf("the doctor of %s does not name %s: %+v", n.Name, old.Name, report)
+		l.T.Fatalf("the doctor of %s does not name %s: %+v", n.Name, old.Name, report)
+	}
+	blamesPort := func(f apitype.Finding) bool { return f.Check == "ports" && f.Level == apitype.LevelBad }
+	if slices.ContainsFunc(report.Items[0].Findings, blamesPort) {
+		l.T.Errorf("the doctor of %s blames a port: %+v", n.Name, report)
 	}
 }
 

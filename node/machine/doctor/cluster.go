@@ -115,6 +115,9 @@ func ports(f *Facts) apitype.Finding {
 	stallFixes := []string{apitype.StallFix}
 	here := firewall.Advice(n.Name, f.OS, n.Port)
 	for _, p := range n.Peers {
+		if p.TooOld { // it refuses the test, and the check of versions names it
+			continue
+		}
 		there := openPort(f, p)
 		if p.isStalled() {
 			stalled = append(stalled, p.Name)

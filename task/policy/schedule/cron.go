@@ -300,7 +300,7 @@ func (f *field) sign(item string, say func(message, suggestion string)) bool {
 		say(fmt.Sprintf("%s %q: the character # is allowed only for a weekday", f.name, item), "as in mon#1 for the first Monday of a month")
 	case digits == "L" || digits == "LW" || strings.HasPrefix(upper, "L-"):
 		say(fmt.Sprintf("%s %q: the character L (last) is not supported", f.name, item),
-			"run on days 28-31 and let the script test for the last one, or use day 1 of the next month")
+			"run on each day that may be the last one, such as 28-31 or every fri, and let the script look at the date")
 	case digits == "W":
 		say(fmt.Sprintf("%s %q: the character W (nearest working day) is not supported", f.name, item),
 			"run on mon-fri and let the script look at the date")

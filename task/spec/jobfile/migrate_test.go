@@ -100,8 +100,8 @@ func TestFormerKeysAreRefusedWithTodaysKey(t *testing.T) {
 		"schedule: {every: 1d, misfire_grace: 1h}": `"missed_within"`,
 		"schedule: {every: 1d, run_all_max: 5}":    `"missed_max"`,
 		"schedule: {every: 1d, wake: [nas]}":       "lanjobs, node, wake",
-		"retry: {permanent_on: [3]}":               "exit_codes: {3: fail}",
-		"retry: {elsewhere_on: [4]}":               "exit_codes: {4: elsewhere}",
+		"retry: {permanent_on: [3]}":               "exit_codes: {CODE: fail}",
+		"retry: {elsewhere_on: [4]}":               "exit_codes: {CODE: elsewhere}",
 	} {
 		if spec, got := said("run: a\n"+text, Options{}); spec != nil || !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want an error with %s", text, got, want)
