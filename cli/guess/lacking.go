@@ -47,7 +47,8 @@ func (f *privateFolder) explain(said output) []Finding {
 	named := f.named()
 	inputs := f.withoutResults(named)
 	if said.isEmpty() {
-		return f.lacks(inputs)
+		isItem := func(name string) bool { return slices.Contains(f.Items, name) } // a script names one to compare it with its own
+		return f.lacks(slices.DeleteFunc(inputs, isItem))
 	}
 	missed := slices.DeleteFunc(f.pathsOf(said.missedFiles(named)), f.isCertainResult)
 	if len(f.lacks(missed)) > 0 {
