@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: '1.27'
           cache: false # root has a cache of its own
       - run: sudo env "PATH=$PATH" bash .ci/run ${{ matrix.steps }}
 
@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: '1.27'
       - if: runner.os != 'Windows'
         run: make build && bin/lanjobs run testdata/jobs/sources.yaml
       - if: runner.os != 'Windows'
@@ -78,7 +78,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: '1.27'
           cache: false # this job ends first, and would save a cache without the tests
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends ffmpeg
@@ -109,7 +109,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: '1.27'
           cache: false # a release contains nothing that another run has compiled
       - run: make dist
       - name: The program has the version of the tag
