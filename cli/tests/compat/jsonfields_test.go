@@ -23,14 +23,18 @@ import (
 	"lanjobs/cli/tests/repo"
 )
 
+// droppedField was a batch's second record of BorrowedFiles. Only releases before 0.8.0 needed it, and it lasted only as long as one item ran.
+const droppedField = "Borrowed"
+
 // Without a tag, JSON uses the name of the Go field. Other versions read such JSON: for example, an upgraded node reads the records of the
 // tasks that it takes over, and each machine reads the plan of a video.
 func TestJSONFieldsOfReleasesStay(t *testing.T) {
 	today := jsonStructsOf(t, repo.Root)
 	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
 		for _, line := range capturedLines(t, commit, "jsonfields.txt") {
+			fields := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return word == droppedField })
 			hasAll := func(s jsonStruct) bool {
-				return !slices.ContainsFunc(strings.Fields(line), func(word string) bool { return !slices.Contains(s.words, word) })
+				return !slices.ContainsFunc(fields, func(word string) bool { return !slices.Contains(s.words, word) })
 			}
 			if !slices.ContainsFunc(today, hasAll) {
 				t.Errorf("no type that is written as JSON has the fields %s any more. Keep a renamed one's name in a json tag", line)
