@@ -188,3 +188,6 @@ func restoreOutput(p files.Paths, cp *task.Checkpoint) error {
 	}
 	return os.WriteFile(p.Output, cp.Output, 0o600)
 }
+
+// checkpointWarnings returns the warnings about checkpoints that were refused.
+func (a *attempt) checkpointWarnings() []task.Warning { return nil }

@@ -38,9 +38,8 @@ func refuseLeaveRunning(goos, node string, stage *task.StageSpec) error {
 }
 
 // allowLeftovers completes the launch of a task with leave_running.
-func (r *Runner) allowLeftovers(l *guard.Launch, stage *task.StageSpec) {
+func (r *Runner) allowLeftovers(l *guard.Launch) {
 	l.LeaveRunning = true
-	l.ExitCodes = stage.Retry.ExitCodes
 	if unit := r.guards.groups.KillingUnit(); unit != "" {
 		l.LeaveCaveat = fmt.Sprintf(". systemd kills them when %s stops or restarts, unless that unit gets KillMode=process", unit)
 	}
