@@ -46,7 +46,7 @@ func TestWhenAMachineLooksSilent(t *testing.T) {
 
 func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	c := newCluster(t)
-	id := c.submit("name: work\nshards: 10\nrun: echo\n")
+	id := c.submit("name: work\nshards: 10\nlease: {ttl: 5m}\nrun: echo\n")
 	c.lead(time.Second)
 	for k := range 8 {
 		fence := c.grant("n3", id, 0, k)[0]

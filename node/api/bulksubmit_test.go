@@ -185,7 +185,7 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	if err := json.Unmarshal([]byte(specJSON(t, hello)), &with); err != nil {
 		t.Fatal(err)
 	}
-	without = with
+	without = *with.Lenient()
 	without.Source = ""
 	if with.Source == "" {
 		t.Fatal("the source is not in the spec")

@@ -15,6 +15,7 @@ const transcode = `
 name: transcode
 labels: {team: media}
 retry: {jitter: 0%}
+lease: {ttl: 5m}
 stages:
   - {name: init, run: ./init.sh}
   - {name: segments, shards: 8, parallelism: 3, retry: {attempts: 5, initial: 30s, jitter: 0%}, run: ./segment.sh}

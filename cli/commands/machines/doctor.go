@@ -28,7 +28,7 @@ func doctorCommand() *command.Command {
 	return &command.Command{
 		Name: "doctor", Short: "troubleshoot a machine and its network", Takes: command.TakesNode | command.TakesOutput,
 		Long: `Start troubleshooting here. Checks disk, sleep settings, clock, ports, voters and more, and gives advice for each problem. With --all, every machine checks
-itself and its connections. Some checks need a running node. The exit code is 1 if a finding is bad. --fix makes safe repairs on
+itself and its connections. It also tries the lines of this machine's "run --schedule" as dry runs. Some checks need a running node. The exit code is 1 if a finding is bad. --fix makes safe repairs on
 this machine: it closes the data folder to other users, takes the program out of quarantine on macOS, and opens the Windows
 firewall (as administrator).
 --test runs a small job on every machine instead: it sends a file, runs a task, saves a checkpoint, fetches a result and cancels a
@@ -167,7 +167,9 @@ func examine(ctx context.Context, c *command.Call, one string, all bool) (l *api
 		}
 	}
 	if err == nil && one == "" {
-		addProblems(l, cl.Status(ctx))
+		status := cl.Status(ctx)
+		addProblems(l, status)
+		addRefusedLines(ctx, c, cl, l, status)
 	}
 	return l, err
 }

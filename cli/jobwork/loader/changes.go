@@ -30,8 +30,9 @@ func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec.WithoutDates() // a file that was only touched has not changed
 	plain.Source, plain.Home = "", task.Home{}
 	plain.Stages = task.Map(plain.Stages, func(st task.StageSpec) task.StageSpec {
-		st.Headings = nil      // an earlier version has not stored them
-		st.WorkdirMounts = nil // no key sets them
+		st.Headings = nil       // an earlier version has not stored them
+		st.WorkdirMounts = nil  // no key sets them
+		st.KeepsWritten = false // it follows from other fields
 		return st
 	})
 	text, err := json.Marshal(plain)
@@ -84,6 +85,9 @@ func fileKey(path string) string {
 			stage = ""
 		}
 		words = words[2:]
+	}
+	if words[0] == "strict" { // no key sets it, and all stages have it
+		return "the set of defaults"
 	}
 	if name, ok := specKeys[words[0]]; ok {
 		return stage + name

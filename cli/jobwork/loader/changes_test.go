@@ -24,7 +24,7 @@ func TestChangedKeys(t *testing.T) {
 		{"{A: x}", "{A: y, B: z}", "env.A env.B"},
 		{"{every: 1h}", "{every: 2h}", "schedule.every"},
 		{"run: one", "run: one\nplacement: {require: [node=nas]}\nstop_grace: 7s\nretry: {attempts: 9}", "placement.require retry.attempts stop_grace"},
-		{"run: one", "run: one\nshards: {items: [a, b]}", "shards"},
+		{"run: one", "run: one\nshards: {items: [a, b]}", "lease shards"},
 		{"run: one", "stages: [{name: first, run: one}, {name: next, run: two}]", "first.env.A"},
 		{"run: one", "run: one # more", ""},
 	} {

@@ -163,6 +163,7 @@ func TestFilmWithoutHintsKeepsItsKeyAndIsUpdated(t *testing.T) {
 		return &b.api.jobs[len(b.api.jobs)-1].spec
 	}
 	stored := submit()
+	*stored = *stored.Lenient()
 	stored.BuiltIn = true
 	recipe.FitForUpdate(stored, &task.Spec{}) // as a cluster of level 6 has stored it
 	stored.BuiltIn = false

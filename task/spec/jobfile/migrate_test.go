@@ -38,7 +38,7 @@ func TestMigratedTextMeansWhatItDidInTheLastReleaseThatAcceptedIt(t *testing.T) 
 	for _, name := range []string{"a.txt", "b.txt", "requirements.txt"} {
 		folder[name] = &fstest.MapFile{Data: []byte(name[:1] + "\n"), Mode: 0o644}
 	}
-	o := Options{Dir: "/job", FS: func(string) fs.FS { return folder }}
+	o := Options{Dir: "/job", FS: func(string) fs.FS { return folder }, Lenient: true}
 	files := documents(readFormer(t, "jobs.yaml"))
 	specs := slices.Collect(strings.Lines(readFormer(t, "specs.jsonl")))
 	if len(files) != len(specs) {

@@ -22,7 +22,7 @@ func TestOnStopFailChangesTheDefaultsOfAttemptsAndSleep(t *testing.T) {
 			t.Fatalf("%q: %v", text, diags)
 		}
 		stage := &job.Spec.Stages[0]
-		level := job.Spec.Newest().Level
+		level := job.Spec.Lenient().Newest().Level
 		if stage.Retry.Attempts != want.attempts || stage.OnSleep != want.onSleep || level != want.level {
 			t.Errorf("%q: %d attempts, on_sleep %q, level %d; want %+v", text, stage.Retry.Attempts, stage.OnSleep, level, want)
 		}

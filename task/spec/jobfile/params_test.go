@@ -275,8 +275,8 @@ params:
 
 func TestAJobWithoutParamsKeepsSuchVariablesAsText(t *testing.T) {
 	spec := specWith(t, "description: ${LANJOBS_PARAM_A}\ncommand: [echo, '${LANJOBS_PARAM_A}']", withValues())
-	if spec.Description != "${LANJOBS_PARAM_A}" || spec.Newest().Level != task.FirstLevel {
-		t.Errorf("%q at level %d", spec.Description, spec.Newest().Level)
+	if spec.Description != "${LANJOBS_PARAM_A}" || spec.Lenient().Newest().Level != task.FirstLevel {
+		t.Errorf("%q at level %d", spec.Description, spec.Lenient().Newest().Level)
 	}
 }
 

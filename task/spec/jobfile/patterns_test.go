@@ -65,7 +65,7 @@ func TestResultsWithAListNeedNoNewMachine(t *testing.T) {
 	}
 	st := &spec.Stages[0]
 	optional := "*.{txt,log} ${LANJOBS_ITEM}.{png,jpg} ${LANJOBS_ITEM}.png ${LANJOBS_ITEM}.jpg *.log"
-	if strings.Join(st.RequiredResults(), " ") != "${LANJOBS_ITEM}.{png,jpg} *.txt" || strings.Join(st.OptionalResults, " ") != optional || spec.Newest().Level != 4 {
+	if strings.Join(st.RequiredResults(), " ") != "${LANJOBS_ITEM}.{png,jpg} *.txt" || strings.Join(st.OptionalResults, " ") != optional || spec.Lenient().Newest().Level != 4 {
 		t.Errorf("results %q, optional %q", st.Results, st.OptionalResults)
 	}
 	for _, pattern := range []string{"/{a,b}", "{a,../b}"} {

@@ -45,7 +45,7 @@ func TestSetMeansTheSameAsAKeyInTheFile(t *testing.T) {
 		{"run: x", "results=[ab]*.txt|optional_results={a,b}", "run: x\nresults: ['[ab]*.txt']\noptional_results: ['{a,b}']"},
 		{"run: x", "labels=team=a|retry=attempts: 2", "run: x\nlabels: {team: a}\nretry: {attempts: 2}"},
 		{"run: x\nretry: {max: 1h, attempts: 9}", "retry={attempts: 2}", "run: x\nretry: {max: 1h, attempts: 2}"},
-		{"run: x\nlabels: {a: b}\nresults: [a]\nretry:", "labels={}|results=[]|retry.max=1h", "run: x\nretry: {max: 1h}"},
+		{"run: x\nlabels: {a: b}\nresults: [a]\nretry:", "labels={}|results=[]|retry.max=1h", "run: x\nresults: []\nretry: {max: 1h}"},
 		{"run: x\nshards: 2", "shards.weights=[2, 1]", "run: x\nshards: {count: 2, weights: [2, 1]}"},
 		{"run: x\nshards: {items: [a]}", "shards=3", "run: x\nshards: 3"},
 		{"run: x\nshards: 3", "shards.items=a,b", "run: x\nshards: {items: ['a,b']}"},

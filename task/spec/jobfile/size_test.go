@@ -34,7 +34,7 @@ func TestSizeOfAList(t *testing.T) {
 
 func TestRangeThatAsksForItsNumbersNeedsNewMachines(t *testing.T) {
 	job, _ := LoadJob("job.yaml", []byte("name: a\nshards: {range: 1-9, size: 3}\nrun: while n=$(lanjobs task next); do echo $n; done"), Options{})
-	if need := job.Spec.Newest(); need.Key != "lanjobs task next" {
+	if need := job.Spec.Lenient().Newest(); need.Key != "lanjobs task next" {
 		t.Errorf("%+v", need)
 	}
 }

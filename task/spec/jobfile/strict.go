@@ -7,7 +7,8 @@ import (
 )
 
 // makeStrict gives a stage the defaults that differ from those of Options.Lenient.
-func (b *builder) makeStrict(s *scope, st *task.StageSpec) {
+func (b *builder) makeStrict(spec *task.Spec, s *scope, st *task.StageSpec) {
+	lenient := termsOf(st)
 	st.Strict = true
 	hasPrivateFolder := st.Workdir == ""
 	namesResults := len(st.Results) > 0 || s.nearest("results") != nil
@@ -19,7 +20,17 @@ func (b *builder) makeStrict(s *scope, st *task.StageSpec) {
 	if !b.o.FromCommand && mayMoveEarly(s, st) { // a typed list chooses its lease itself
 		st.Lease = task.AutoLease()
 	}
+	if termsOf(st) != lenient {
+		if spec.Displaced == nil {
+			spec.Displaced = map[string]task.LenientTerms{}
+		}
+		spec.Displaced[st.Name] = lenient
+	}
 	b.refuseSilentChanges(s, st)
+}
+
+func termsOf(st *task.StageSpec) task.LenientTerms {
+	return task.LenientTerms{Attempts: st.Retry.Attempts, Lease: st.Lease}
 }
 
 // asksForRetries reports whether a stage has a key of retry, or an exit code that asks for another attempt.

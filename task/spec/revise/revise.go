@@ -134,6 +134,7 @@ func load(stored *task.Spec, text string, set map[string]string, timesFrom jobfi
 		FS:             func(string) fs.FS { return emptyFolder{} },
 		Posted:         true,
 		SkipsSameFiles: true,
+		Lenient:        !stored.IsStrict(),
 		Earlier:        func(string) *task.Spec { return stored },
 		Set:            set,
 		TimesFrom:      timesFrom,

@@ -1,0 +1,73 @@
+//go:build e2e
+
+package compat
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/tests/harness"
+	"lanjobs/task"
+)
+
+// lenientWork succeeds only with the defaults of 0.13.0. The strict ones would refuse it at submit, and fail it in three ways.
+const lenientWork = `run: |
+  if seq 3 | grep -q 2; then echo "found$UNSET"; fi
+  false | cat
+  tail -f /dev/null &
+`
+
+func TestStoredJobsKeepTheirDefaults(t *testing.T) {
+	old := harness.NewDesk(t, harness.Release(t, harness.NewestBelow(t, task.StrictDefaults.Level)).Exe)
+	write := func(name, text string) {
+		if err := os.WriteFile(old.Path(name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("night.yaml", "name: night\nschedule: {every: 1d}\nshards: 2\n"+lenientWork)
+	write("once.yaml", "name: once\nworkdir: "+old.Home+"\n"+lenientWork)
+	write("typed.yaml", "name: typed\n"+lenientWork)
+	write("rows.csv", "x\n1\n")
+	stop := old.Serve("init", "--node-name", "mini", "--foreground")
+	old.Must("submit", "night.yaml")
+	old.Must("submit", "--wait", "once.yaml")
+	old.Must("run", "--schedule", "1d", "--name", "refused", "typed.yaml")
+	old.Must("run", "--schedule", "1d", "--name", "table", "--csv", "rows.csv", "--", "echo", "{}")
+	stop()
+
+	now := harness.NewDesk(t, "lanjobs")
+	now.Home = old.Home
+	now.Serve("serve")
+	now.Must("schedule", "trigger", "night", "--wait")
+	now.Must("schedule", "edit", "night", "--schedule", "2d")
+	now.Must("schedule", "trigger", "night", "--wait")
+	now.Must("retry", "once", "--all", "--yes", "--wait")
+	now.Must("retry", "once", "--all", "--yes", "--wait", "--update", "--set", "timeout=1h")
+	if spec := now.Must("api", "jobs/once/spec"); strings.Contains(spec, "strict") || !strings.Contains(strings.ReplaceAll(spec, " ", ""), `"attempts":3`) {
+		t.Errorf("got the updated spec %s, want it lenient and with 3 attempts", spec)
+	}
+	now.Must("schedule", "edit", "table", "--schedule", "2d")
+	now.Must("schedule", "trigger", "table", "--wait")
+
+	findings, _, code := now.Try("doctor")
+	if code != exit.Bad || !strings.Contains(findings, "schedule refused fails") || strings.Contains(findings, "schedule table") {
+		t.Errorf("doctor exits with %d, want 1 and a finding only for the schedule refused:\n%s", code, findings)
+	}
+	write("typed.yaml", "name: typed\nshell: sh\nrun: if seq 3 | grep -q 2; then echo found; fi\n")
+	if findings, _, _ := now.Try("doctor"); strings.Contains(findings, "dry run") {
+		t.Errorf("after the upgrade step, doctor still says:\n%s", findings)
+	}
+
+	now.Must("backup", "save", "--out", "home.backup", "--passphrase-file", "passphrase")
+	restored := harness.NewDesk(t, "lanjobs")
+	restored.Serve("backup", "restore", now.Path("home.backup"), "--passphrase-file", "passphrase", "--node-name", "new", "--foreground")
+	restored.Must("schedule", "trigger", "night", "--wait")
+
+	write("night.yaml", "name: night\nschedule: {every: 1d}\nretry: {attempts: 1}\nrun: false | cat\n")
+	now.Must("submit", "--yes", "night.yaml")
+	if _, said, code := now.Try("schedule", "trigger", "night", "--wait"); code != exit.Bad {
+		t.Errorf("the schedule that was submitted again exits with %d, want 1: %s", code, said)
+	}
+}

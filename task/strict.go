@@ -1,0 +1,57 @@
+package task
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lanjobs/task/text/paste"
+)
+
+// A job is strict if it has the defaults of 0.14.0, and lenient if it has those of earlier releases. See StageSpec.Strict.
+
+// StrictDefaults is what every new job has, once the cluster has its level.
+var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, Used: (*Spec).IsStrict}
+
+// IsStrict reports whether a job has the strict defaults.
+func (s *Spec) IsStrict() bool {
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Strict || st.KeepsWritten })
+}
+
+// LenientTerms are the values of a stage's keys under the lenient defaults, where they can differ from the strict ones.
+type LenientTerms struct {
+	Attempts int
+	Lease    LeaseTerms
+}
+
+// Lenient returns a copy of a spec that was just loaded, with the lenient defaults.
+func (s *Spec) Lenient() *Spec {
+	out := *s
+	out.Displaced = nil
+	out.Stages = Map(s.Stages, func(st StageSpec) StageSpec {
+		st.Strict = false
+		st.KeepsWritten = false
+		if terms, isDisplaced := s.Displaced[st.Name]; isDisplaced {
+			st.Retry.Attempts = terms.Attempts
+			st.Lease = terms.Lease
+		}
+		return st
+	})
+	return &out
+}
+
+// FitLevel makes a new job lenient if its cluster has a level without StrictDefaults. It then returns what the submitter must be told.
+// heldBackBy names the members that keep the cluster at that level, and is empty if all do.
+func (s *Spec) FitLevel(level int, heldBackBy []string) (warning string) {
+	isKnown := level >= FirstLevel // a node that has just started knows none
+	if !isKnown || level >= StrictDefaults.Level || !s.IsStrict() {
+		return ""
+	}
+	*s = *s.Lenient()
+	who := "every machine"
+	if len(heldBackBy) > 0 {
+		who = strings.Join(heldBackBy, ", ")
+	}
+	return fmt.Sprintf("new jobs get the defaults of lanjobs %s, which let some failures pass, until you upgrade %s. See: %s",
+		OldestRelease, who, paste.Command("lanjobs help upgrade"))
+}
