@@ -28,7 +28,7 @@ type kind struct {
 const (
 	run       = "run --name work -j 3 KEYS "
 	eachFile  = run + "--files task.sh --each 'in/*.txt' "
-	eachRow   = run + "--files task.sh --csv rows.csv "
+	eachRow   = run + "--files task.sh --csv rows.csv --header "
 	toFile    = "--results 'out/{/.}.txt' -- sh task.sh file {}"
 	toStdout  = "-- sh task.sh print {}"
 	runFile   = "run job.yaml KEYS"
@@ -98,7 +98,7 @@ var kinds = []kind{
 	{name: "sync-csv", line: eachRow + "--sync -o csv " + toStdout, prints: true, atEnd: true},
 	{name: "sync-keep", line: eachRow + "--sync -k " + toStdout, prints: true},
 	{name: "sync-models", line: eachRow + "--sync -o csv --results 'out/{x}.txt' -- sh task.sh file {x}", files: outFolder, prints: true},
-	{name: "sync-shared", line: run + "--csv rows.csv --sync -o csv " + toStdout, prints: true, atEnd: true, shared: true},
+	{name: "sync-shared", line: run + "--csv rows.csv --header --sync -o csv " + toStdout, prints: true, atEnd: true, shared: true},
 	{name: "schedule", setup: eachFile + "--schedule '0 3 29 2 *' --sync " + toFile, line: "schedule trigger work --wait", files: outFolder},
 }
 

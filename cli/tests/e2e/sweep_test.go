@@ -66,8 +66,8 @@ func TestProcRows(t *testing.T) {
 			printf 'x\ty\n1\ta\n2\tb\n' > other.tsv; line other.tsv
 			printf 'x,y,z\n1,a,0\n' > grid.csv; line grid.csv`,
 			"1a e1 2b e2\nran 2\n2b e2 3c e3 2b e2\nran 2\n1a e1 2b e2\nran 0\n1a e1\nran 1\n"},
-		"whole row": {`line() { lanjobs run --sync -k --csv grid.csv -- echo {}; }
-			line; printf 'y,x\na,1\n' > grid.csv; line; lanjobs run --sync --csv grid.csv -- echo {#}; echo $?`,
+		"whole row": {`line() { lanjobs run --sync -k --csv grid.csv --header -- echo {}; }
+			line; printf 'y,x\na,1\n' > grid.csv; line; lanjobs run --sync --csv grid.csv --header -- echo {#}; echo $?`,
 			"1,a\n2,b\na,1\n2\n"},
 		"failed row": {`line() { lanjobs run --sync -o json --lines - -- sh -c "$count; printf '\377'; [ {} = a ]" | grep -o '"state":"[a-z]*"\|"stdout_base64":"[^"]*"' | xargs; }
 			printf 'a\nb\n' | line; ran; printf 'a\nb\n' | line > /dev/null; ran; echo b | lanjobs run --sync --lines - -- false; echo $?`,
@@ -136,7 +136,7 @@ func TestProcRows(t *testing.T) {
 			line; touch set/1; line; echo 2 > b; line; echo 2 > set/7; line`,
 			"ran 2\nran 0\nran 1\nran 2\n"},
 		"two sweeps": {`echo "$count; echo one" > one.sh; echo "$count; echo two" > two.sh
-			for script in one two one two; do lanjobs run --sync -k --csv grid.csv -- sh $script.sh; done | xargs; ran`,
+			for script in one two one two; do lanjobs run --sync -k --csv grid.csv --header -- sh $script.sh; done | xargs; ran`,
 			"one one two two one one two two\nran 4\n"},
 		"large output": {`line() { lanjobs run --sync -k --csv grid.csv -- sh -c "$count; seq {x} 2000000" | cksum; }
 			want=$({ seq 1 2000000; seq 2 2000000; } | cksum); [ "$(line)" = "$want" ] && [ "$(line)" = "$want" ] && ran`,

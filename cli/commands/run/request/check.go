@@ -122,6 +122,7 @@ func (r *Request) checkList() error {
 	piped := slices.Contains(l.Sources, Stdin)
 	takesSeveral := l.Repeat == EachFile && !piped
 	readsItems := l.Repeat == EachLine || l.Repeat == EachFile && piped
+	describesTable := l.HasHeader || l.Table != itemlist.TableOptions{}
 	listHasResults := l.Repeat.HasList() && len(r.Results.Required)+len(r.Results.Optional) > 0
 	switch {
 	case slices.Contains(l.Sources, ""):
@@ -130,8 +131,10 @@ func (r *Request) checkList() error {
 		return usage("--%s takes one list, but got %s. To join them, write them into one pipe and use --%[1]s -", l.Repeat, strings.Join(l.Sources, " and "))
 	case l.Null && !readsItems:
 		return usage("--null needs a list to read: add --lines - or --each -")
-	case l.Table != itemlist.TableOptions{} && l.Repeat != EachRow:
-		return usage("--no-header and --colsep describe a table: write --csv FILE, or --csv - for standard input")
+	case describesTable && l.Repeat != EachRow:
+		return usage("--header, --no-header and --colsep describe a table: write --csv FILE, or --csv - for standard input")
+	case l.HasHeader && l.Table.NoHeader:
+		return usage("--header and --no-header cannot be used together: the first row is either the header or data")
 	case l.Size > 0 && !l.Repeat.HasList() && !r.Sets("shards.range", "shards.items", "shards.files"):
 		return usage("--size needs a list: add --each GLOB or --lines FILE")
 	case r.Results.SkipExisting && !listHasResults:

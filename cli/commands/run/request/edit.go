@@ -33,11 +33,21 @@ func ParseShown(text string, hidden map[string]string, env Environment) (*Reques
 			l.flags[i] = setFlag(f.Value, value)
 		}
 	}
-	r, err := Parse(argsOf(l.flags, l.operands), env)
+	r, err := parseStored(argsOf(l.flags, l.operands), env)
 	if err == nil && r.Schedule == nil {
 		return nil, usage("the line has no --schedule. Add it again.")
 	}
 	return r, err
+}
+
+// parseStored is Parse for the line of a schedule. No schedule stores --header, because its runs assume that flag.
+func parseStored(args []string, env Environment) (*Request, error) {
+	r, err := Parse(args, env)
+	if err != nil {
+		return nil, err
+	}
+	r.List.HasHeader = r.List.Repeat == EachRow && !r.List.Table.NoHeader
+	return r, nil
 }
 
 // Change says what becomes different in a line. What is empty stays.
@@ -47,7 +57,7 @@ type Change struct {
 	Workdir        string
 }
 
-// With returns the request for the line with a change.
+// With returns the request for a stored line with a change.
 func (r *Request) With(c Change) (*Request, error) {
 	flags := r.line.withValues()
 	if c.On != "" {
@@ -59,7 +69,7 @@ func (r *Request) With(c Change) (*Request, error) {
 			flags = withFlag(flags, f)
 		}
 	}
-	return Parse(argsOf(flags, r.line.operands), r.line.env)
+	return parseStored(argsOf(flags, r.line.operands), r.line.env)
 }
 
 // withFlag puts a flag in the place of those that set the same, or else at the end.

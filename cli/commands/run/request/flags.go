@@ -1,6 +1,8 @@
 package request
 
 import (
+	"strings"
+
 	"lanjobs/cli/command"
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
@@ -49,6 +51,7 @@ var flags = []command.Flag{
 	{Name: "shards", Value: 0, Min: 1, Max: task.MaxShards, Usage: "`N` times, with $LANJOBS_SHARD set to 0 … N-1; Slurm's array index is not set"},
 	{Name: "all", Value: false, Rare: true, Usage: "once on every machine"},
 	{Name: "null", Short: "0", Value: false, Rare: true, Usage: "items end with a NUL byte, as from find -print0"},
+	{Name: "header", Value: false, Rare: true, Usage: "the first row of the table names the columns; needed only if the command names none of them"},
 	{Name: "no-header", Value: false, Rare: true, Usage: "the first row of the table is data: use {1}, {2}"},
 	{Name: "colsep", Rare: true, Usage: `columns are separated by ` + "`TEXT`" + `, such as : or \t; ' ' means any blanks`},
 	{Name: "size", Value: 0, Min: 1, Max: task.MaxShards, Rare: true, Usage: "give each task `N` items, as the arguments {+}"},
@@ -108,8 +111,10 @@ func (r *Request) readFlags(g given) {
 	r.List = List{
 		Count: g.number("shards"),
 		Null:  g.isOn("null"),
-		Table: itemlist.TableOptions{NoHeader: g.isOn("no-header") || r.Set["shards.header"] == "false", Separator: g.text("colsep")},
+		Table: itemlist.TableOptions{NoHeader: g.isOn("no-header") || strings.EqualFold(r.Set["shards.header"], "false"), Separator: g.text("colsep")},
 		Size:  g.number("size"),
+
+		HasHeader: g.isOn("header") || strings.EqualFold(r.Set["shards.header"], "true"),
 	}
 	r.Files = Files{
 		Patterns: g["files"],

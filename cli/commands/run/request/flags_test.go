@@ -21,6 +21,7 @@ var flagMeanings = []struct {
 	{"--shards 3", "-- x", func(r *Request) { r.List = List{Repeat: NTimes, Count: 3} }},
 	{"--all", "-- x", func(r *Request) { r.List.Repeat = EachMachine }},
 	{"--null", "--lines list -- x", func(r *Request) { r.List.Null = true }},
+	{"--header", "--csv table -- x", func(r *Request) { r.List.HasHeader = true }},
 	{"--no-header", "--csv table -- x", func(r *Request) { r.List.Table.NoHeader = true }},
 	{"--colsep :", "--csv table -- x", func(r *Request) { r.List.Table.Separator = ":" }},
 	{"--size 3", "--lines list -- x", func(r *Request) { r.List.Size = 3 }},

@@ -24,7 +24,6 @@ var instead = map[string]string{
 	"notify":   "Write: --set notify=CHANNEL",
 	"user":     "Write: --set user=NAME",
 	"ttl":      "Write: --set lease.ttl=5m",
-	"header":   "The first row of a table is its header, unless you write --no-header",
 
 	// GNU parallel and xargs
 	"a":             listFile,

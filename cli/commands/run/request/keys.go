@@ -19,7 +19,7 @@ var flagKeys = map[string]string{
 var listKeys = map[string][]string{
 	"files": {"files"}, "results": {"results"}, "optional_results": {"optional-results"}, "reports": {"reports"}, "setup_files": {"setup-files"},
 	"placement.require": {"require", "on", "here"}, "placement": {"require", "on", "here"}, "resources": {"gpu", "gpu-memory"},
-	"shards": listFlags, "shards.files": listFlags, "shards.items": listFlags, "shards.range": listFlags, "shards.header": {"no-header"},
+	"shards": listFlags, "shards.files": listFlags, "shards.items": listFlags, "shards.range": listFlags, "shards.header": {"header", "no-header"},
 	"stdin": {"pipe", "stdin"},
 }
 

@@ -44,6 +44,7 @@ type List struct {
 	Count      int      // of --shards
 	Null       bool
 	Table      itemlist.TableOptions
+	HasHeader  bool // the line says so. That only confirms the default, so no job, record or schedule stores it
 	Size       int
 	BlockBytes int64 // how much of standard input a shard gets; 0 without --pipe and --stdin
 }

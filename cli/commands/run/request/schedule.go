@@ -78,7 +78,12 @@ func (r *Request) StaysHere() bool {
 
 // EachRun returns the request that the launcher of a schedule carries out at each run. machine is the name of this machine.
 func (r *Request) EachRun(machine string) (*Request, error) {
-	return Parse(argsOf(r.runFlags(machine), r.line.operands), r.line.env)
+	each, err := Parse(argsOf(r.runFlags(machine), r.line.operands), r.line.env)
+	if err != nil {
+		return nil, err
+	}
+	each.List.HasHeader = r.List.HasHeader // its arguments lack the flag, but the check before the first run needs it
+	return each, nil
 }
 
 // ScheduledJob returns the request that submits a schedule without a launcher. when has the keys of the schedule.

@@ -84,3 +84,12 @@ func TestOnlyAFallbackNameIsNameless(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNoHeaderCountsInTheNameOfASchedule(t *testing.T) {
+	nameWith := func(flag string) string {
+		return typeLine(t, "--schedule 1h --csv t.csv "+flag+" -- x").ScheduleName("mini")
+	}
+	if plain, header, data := nameWith(""), nameWith("--header"), nameWith("--no-header"); header != plain || data == plain {
+		t.Errorf("got the names %s, %s and %s, want only the last to differ", plain, header, data)
+	}
+}

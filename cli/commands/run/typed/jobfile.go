@@ -44,7 +44,8 @@ type file struct {
 	ExitCodes       map[int]task.ExitMeaning `json:"exit_codes,omitempty"`
 	OnStop          task.OnStop              `json:"on_stop,omitempty"`
 
-	warnings []string // about the placeholders of the line
+	warnings     []string // about the placeholders of the line
+	namesHeading bool     // one of them names a column by its heading
 }
 
 // warn prints the warnings, also with --quiet: a task that gets the wrong cell may still succeed.
@@ -168,6 +169,7 @@ func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
 	f.Results, f.OptionalResults = all[:len(req.Results.Required)], all[len(req.Results.Required):]
 	f.Reports, err = fillPatterns(req, filler, "--reports", req.Results.Reports)
 	f.warnings = filler.warnings
+	f.namesHeading = filler.namesHeading
 	return notes, err
 }
 

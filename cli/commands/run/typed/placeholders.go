@@ -239,8 +239,5 @@ func (f *filler) notes() (notes []string) {
 	if len(f.kept) > 0 {
 		notes = append(notes, fmt.Sprintf("%s is not a placeholder here, and stays as it is. The item is {}; columns need --csv.", f.kept[0]))
 	}
-	if note := f.list.HeaderNote(); note != "" && !f.namesHeading {
-		notes = append(notes, f.list.name+": "+note)
-	}
 	return notes
 }

@@ -107,9 +107,6 @@ func TestNotesAboutPlaceholders(t *testing.T) {
 		{lines, "echo¦[0-9]{1}¦{}", ""},
 		{lines, "awk¦{print}¦{}", ""},
 		{lines, "curl¦-w¦%{http_code}¦{}", ""},
-		{rows, "echo¦{1}¦{2}", "--no-header"},
-		{rows, "echo", "--no-header"},
-		{rows, "echo¦{}", "--no-header"},
 		{rows, "echo¦{1}¦{name/}", ""},
 	} {
 		_, notes, err := c.list.command(c.line)
