@@ -28,8 +28,8 @@ type ItemReader struct {
 	List  func(context.Context, apitype.Endpoint[apitype.None, apitype.ItemList]) (*apitype.ItemList, error)
 	Get   stream.Get
 	Clock task.Clock
-	// KeepsNumbers is that of itemtable.Table.
-	KeepsNumbers bool
+	// ForPrograms is that of itemtable.Table.
+	ForPrograms bool
 }
 
 // TableQuery selects the rows of a table.
@@ -103,7 +103,7 @@ func (r *ItemReader) page(ctx context.Context, q TableQuery, after string) (*api
 
 // tableFrom reads all selected rows into a table. list is the first page, which the caller has read.
 func (r *ItemReader) tableFrom(ctx context.Context, q TableQuery, list *apitype.ItemList) (*itemtable.Table, error) {
-	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, Headings: list.Headings, IsVideo: hasVideos(q.Job, q.Stages), KeepsNumbers: r.KeepsNumbers}}
+	rows := &tableRows{Table: &itemtable.Table{Columns: list.Columns, Headings: list.Headings, IsVideo: hasVideos(q.Job, q.Stages), ForPrograms: r.ForPrograms}}
 	for {
 		err := r.addPage(ctx, q, rows, list.Items)
 		if err == nil && list.Next == "" {
@@ -165,6 +165,9 @@ func (t *tableRows) add(s *apitype.ShardItems, item apitype.ItemView, line itemt
 		row.Line = line
 		if line.IsLost && s.State == task.ShardSucceeded.String() {
 			t.Lost.Add(s.Stage, s.Shard)
+		}
+		if !stream.HasEnded(s.State) {
+			t.Unfinished++
 		}
 		row.Outputs = s.Outputs
 		row.IsShared = sharesOutput(s)

@@ -46,7 +46,7 @@ func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
 		p.sum = sha256.New()
 	}
 	if o.Table {
-		p.table = &itemtable.Table{Columns: s.Rows.Columns, Headings: s.Rows.Headings, KeepsNumbers: true}
+		p.table = &itemtable.Table{Columns: s.Rows.Columns, Headings: s.Rows.Headings, ForPrograms: true}
 	}
 	return p
 }

@@ -27,7 +27,7 @@ func ReadTable(ctx context.Context, c *command.Call, job *apitype.JobView, ref t
 		noteStage(c, job, q.Stages, nodeStays)
 	}
 	reader := &web.ItemReader{
-		KeepsNumbers: true,
+		ForPrograms: true,
 		List: func(ctx context.Context, e apitype.Endpoint[apitype.None, apitype.ItemList]) (*apitype.ItemList, error) {
 			return c.API.Read(ctx, e)
 		},

@@ -26,6 +26,6 @@ func plainText(c sheet.Cell) string { return strings.TrimPrefix(c.Text, "'") }
 
 // IsAnswer reports whether a line is a JSON object that gives columns.
 func (l Line) IsAnswer() bool {
-	fields, _ := fieldsOf(l.Text)
+	fields, _ := fieldsOf(l.Text, sheet.Text)
 	return len(fields) > 0
 }

@@ -22,14 +22,14 @@ func isPrintedNumber(text string) bool {
 }
 
 // outputCell returns the cell for a value of `lanjobs task output`, which has no type. A number stays as it was printed.
-func outputCell(text string) sheet.Cell {
+func (t *Table) outputCell(text string) sheet.Cell {
 	if isPrintedNumber(text) {
 		return sheet.Cell{Text: text}
 	}
-	return sheet.Text(text)
+	return t.textCell(text)
 }
 
-// typedCell returns a cell of the list for a program. What may be a number, such as 007, is not quoted.
+// typedCell returns a cell for a program. What may be a number, such as 007, is not quoted.
 func typedCell(text string) sheet.Cell {
 	isDigits := text != "" && strings.Trim(text, "0123456789.,:/-") == "" && unicode.IsDigit(rune(text[0]))
 	if text == "" || isDigits || isPrintedNumber(text) {
@@ -45,7 +45,8 @@ func looksLikeObject(line string) bool {
 }
 
 // fieldsOf returns the fields of a line that is a flat JSON object, in their order. encoding/json would refuse NaN and Infinity.
-func fieldsOf(line string) (fields []value, isFlat bool) {
+// textCell makes the cell of a string.
+func fieldsOf(line string, textCell func(string) sheet.Cell) (fields []value, isFlat bool) {
 	s := scanner{line}
 	if !s.take("{") {
 		return nil, false
@@ -58,7 +59,7 @@ func fieldsOf(line string) (fields []value, isFlat bool) {
 		if !ok || !s.take(":") {
 			return nil, false
 		}
-		cell, ok := s.cell()
+		cell, ok := s.cell(textCell)
 		if !ok {
 			return nil, false
 		}
@@ -108,13 +109,13 @@ func unescape(escaped string) (text string, ok bool) {
 }
 
 // cell reads a value that is neither a list nor an object.
-func (s *scanner) cell() (cell sheet.Cell, ok bool) {
+func (s *scanner) cell(textCell func(string) sheet.Cell) (cell sheet.Cell, ok bool) {
 	if s.take("null") {
 		return sheet.Cell{}, true
 	}
 	if strings.HasPrefix(s.rest, `"`) {
 		text, ok := s.text()
-		return sheet.Text(text), ok
+		return textCell(text), ok
 	}
 	end := strings.IndexAny(s.rest, ",}"+jsonSpace)
 	if end < 0 {

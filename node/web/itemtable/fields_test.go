@@ -14,7 +14,7 @@ func TestCellsOfTheListStandAsTyped(t *testing.T) {
 		"": ``, "7": `7`, "007": `007`, "1e-5": `1e-5`, "-.5": `-.5`, "true": `true`, "2026-03-01": `2026-03-01`, "abc": `"abc"`,
 		"0,5": `"0,5"`, "64,128": `"64,128"`, "-0,5": `"-0,5"`, "+1": `"+1"`, "-1,5e-3": `"-1,5e-3"`, "-5%": `"-5%"`, "True": `"True"`,
 		"FALSE": `"FALSE"`, "2026-03-01T10:00:00Z": `"2026-03-01T10:00:00Z"`, "1 May 2026": `"1 May 2026"`, "(3, 4)": `"(3, 4)"`,
-		"=1+2": `"'=1+2"`, "-1+2": `"'-1+2"`, "-A1": `"'-A1"`, "-1\n=2": "\"'-1\n=2\"", "'x": `"''x"`,
+		"=1+2": `"'=1+2"`, "-1+2": `"'-1+2"`, "-A1": `"'-A1"`, "-1\n=2": "\"'-1\n=2\"", "'x": `"'x"`, "#ff0000": `"#ff0000"`, "-": `"-"`, " @x": `"' @x"`,
 	} {
 		if got := typedCell(typed).String(); got != want {
 			t.Errorf("%q became %s, want %s", typed, got, want)
@@ -37,7 +37,7 @@ func TestRandomTablesAreReadBack(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		text := func() string { return randomText(random) }
-		table := &Table{Columns: []string{"1" + text(), "2" + text()}, KeepsNumbers: seed%2 == 0}
+		table := &Table{Columns: []string{"1" + text(), "2" + text()}, ForPrograms: seed%2 == 0}
 		want := [][]string{{table.Columns[0], table.Columns[1], "state", "machine", "seconds", "results", "last_line", "note", "shard", "output", "field"}}
 		for range rowCount {
 			field := text()
@@ -54,7 +54,7 @@ func TestRandomTablesAreReadBack(t *testing.T) {
 		for i, row := range want {
 			for k, cell := range row {
 				cell = strings.ReplaceAll(cell, "\r\n", "\n") // as encoding/csv reads it
-				if strings.TrimPrefix(got[i][k], "'") != cell {
+				if got[i][k] != cell && got[i][k] != "'"+cell {
 					t.Fatalf("seed %d: row %d is read as %q, want %q", seed, i, got[i], row)
 				}
 			}

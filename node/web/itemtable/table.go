@@ -40,10 +40,12 @@ type Table struct {
 	Columns  []string // the user's; none if the items are not the rows of a table
 	Headings []string // if set, they are printed in place of Columns
 	IsVideo  bool     // the rows have the sizes of an original and its result
-	// KeepsNumbers leaves a cell of the list such as 1e-5 or True as it was typed. Programs need that, and a spreadsheet would show another spelling.
-	KeepsNumbers bool
+	// ForPrograms leaves a cell such as 007 or True as it was typed or printed, and guards only formulas. A spreadsheet would show another spelling.
+	ForPrograms bool
 	// Lost has the shards that have succeeded, and whose last line another attempt would probably bring. The reader of a job fills it in.
 	Lost LostShards
+	// Unfinished counts the shards that have not ended. The reader of a job fills it in.
+	Unfinished int
 
 	further []column // in the order in which they first appear
 	places  map[column]int
@@ -118,9 +120,9 @@ func (t *Table) Add(r Row) {
 		seconds = strconv.FormatFloat(*r.Seconds, 'f', -1, 64)
 	}
 	cells := make([]sheet.Cell, max(len(t.Columns), 1))
-	copy(cells, task.Map(r.Cells, t.listCell))
-	cells = append(cells, sheet.Text(r.State), sheet.Text(r.Machine), sheet.Measurement(seconds), sheet.Text(strings.Join(r.Results, "\n")),
-		sheet.Measurement(r.Line.Text), sheet.Text(note), sheet.Text(r.Shard))
+	copy(cells, task.Map(r.Cells, t.textCell))
+	cells = append(cells, sheet.Text(r.State), t.textCell(r.Machine), sheet.Measurement(seconds), t.textCell(strings.Join(r.Results, "\n")),
+		t.lineCell(r.Line.Text), t.textCell(note), t.textCell(r.Shard))
 	switch {
 	case t.IsVideo && r.OriginalBytes > 0:
 		cells = append(cells, sheet.Text(strconv.FormatInt(r.OriginalBytes, 10)), sheet.Text(strconv.FormatInt(r.ResultBytes, 10)))
@@ -137,18 +139,26 @@ func doubtAfter(stop task.StopReason) string {
 	return "The work may be incomplete, because the task " + stop.Doubt() + "."
 }
 
-// listCell returns the cell for a text of the user's list.
-func (t *Table) listCell(text string) sheet.Cell {
-	if t.KeepsNumbers {
+// textCell returns the cell for a text of the user or of a task.
+func (t *Table) textCell(text string) sheet.Cell {
+	if t.ForPrograms {
 		return typedCell(text)
 	}
 	return sheet.Text(text)
 }
 
+// lineCell returns the cell for the last line of a task, which is often a measured value.
+func (t *Table) lineCell(text string) sheet.Cell {
+	if t.ForPrograms {
+		return typedCell(text)
+	}
+	return sheet.Measurement(text)
+}
+
 // valuesOf returns what a row has for further columns.
 func (t *Table) valuesOf(r Row, number int) []value {
-	values := task.Map(r.Outputs, func(kv task.KV) value { return value{column{fromOutput, kv.Name}, outputCell(kv.Value)} })
-	fields, isFlat := fieldsOf(r.Line.Text)
+	values := task.Map(r.Outputs, func(kv task.KV) value { return value{column{fromOutput, kv.Name}, t.outputCell(kv.Value)} })
+	fields, isFlat := fieldsOf(r.Line.Text, t.textCell)
 	if !isFlat && looksLikeObject(r.Line.Text) {
 		t.notFlat.add(number)
 	}
@@ -189,7 +199,7 @@ func (t *Table) place(values []value) (cells []sheet.Cell, leftOut int) {
 // header returns the user's columns, then ours, then the further ones. A name that is taken gets a prefix.
 func (t *Table) header() []sheet.Cell {
 	names := t.fixedNames()
-	return append(task.Map(names, t.listCell), task.Map(t.furtherNames(names), sheet.Text)...)
+	return append(task.Map(names, t.textCell), task.Map(t.furtherNames(names), t.textCell)...)
 }
 
 // ShownColumns returns what the table prints above the user's columns.

@@ -192,9 +192,21 @@ func TestATableThatLostRowsWritesNothing(t *testing.T) {
 
 func TestNumbersOfTheListStayAsTypedForPrograms(t *testing.T) {
 	for keepsNumbers, want := range map[bool]string{true: "1e-5 0.10 007 '=1+2", false: "'1e-5 '0.10 '007 '=1+2"} {
-		table := &Table{Columns: []string{"a", "b", "c", "d"}, KeepsNumbers: keepsNumbers}
+		table := &Table{Columns: []string{"a", "b", "c", "d"}, ForPrograms: keepsNumbers}
 		table.Add(Row{Cells: []string{"1e-5", "0.10", "007", "=1+2"}})
 		if got := strings.Join(written(t, table)[1][:4], " "); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestAnswersStayAsPrintedForPrograms(t *testing.T) {
+	for forPrograms, want := range map[bool]string{true: "007 2027-01-05 #ff0000 '=1+2 0042", false: "'007 '2027-01-05 '#ff0000 '=1+2 '0042"} {
+		table := &Table{ForPrograms: forPrograms}
+		table.Add(Row{Outputs: []task.KV{{Name: "id", Value: "007"}}, Line: LastLine(`{"day": "2027-01-05", "colour": "#ff0000", "sum": "=1+2"}`)})
+		table.Add(Row{Line: LastLine("0042")})
+		rows := written(t, table)
+		if got := strings.Join(rows[1][8:], " ") + " " + rows[2][slices.Index(rows[0], "last_line")]; got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

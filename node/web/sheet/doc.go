@@ -4,5 +4,7 @@
 // date. So such a cell gets an apostrophe in front, as OWASP's page "CSV Injection" advises for formulas. So does a cell that begins with
 // an apostrophe itself: a program gets the text back by removing one.
 //
+// A file for programs (Typed) has the apostrophe only before a formula.
+//
 // encoding/csv cannot quote every text, and drops carriage returns when it ends lines with CRLF.
 package sheet

@@ -67,10 +67,10 @@ func Text(text string) Cell {
 	return quoted(text, isCommand(text) || isValue(text))
 }
 
-// Typed returns a cell for a program. A number, date or truth value stays as it is written, and only a formula gets an apostrophe.
+// Typed returns a cell for a program. Only a formula gets an apostrophe.
 func Typed(text string) Cell {
 	text = strings.Map(printable, text)
-	return quoted(text, isCommand(text) && !signedNumber().MatchString(text))
+	return quoted(text, isFormula(text))
 }
 
 func quoted(text string, needsApostrophe bool) Cell {
@@ -110,11 +110,21 @@ func printable(r rune) rune {
 	return r
 }
 
+// isFormula reports whether a spreadsheet would run a text.
+func isFormula(text string) bool {
+	text = strings.TrimSpace(text)
+	first, size := utf8.DecodeRuneInString(text)
+	return strings.ContainsRune(formulaSigns, first) && len(text) > size && !signedNumber().MatchString(text)
+}
+
+// formulaSigns are the characters with which a formula begins.
+const formulaSigns = "=+-@＝＋－＠"
+
 // isCommand reports whether the start of a text has a meaning for a spreadsheet: a formula, an error such as #N/A, or the mark of a text.
 func isCommand(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)
 	firstVisible, _ := utf8.DecodeRuneInString(strings.TrimSpace(text))
-	return strings.ContainsRune("\t\r\n", first) || strings.ContainsRune("=+-@＝＋－＠#'", firstVisible)
+	return strings.ContainsRune("\t\r\n", first) || strings.ContainsRune(formulaSigns+"#'", firstVisible)
 }
 
 // The words that a number, date or time may contain. Names may be abbreviated, and only they can come first.
