@@ -92,7 +92,7 @@ func (e *Executor) sayFailedSetups(ctx context.Context, spec *task.Spec, job *ap
 		return // the report of the failure names the command that shows it
 	}
 	for _, line := range await.SetupOutputs(l.Items) {
-		e.call.Report.Note("%s", line)
+		e.call.Report.Warn("%s", line)
 	}
 }
 

@@ -41,7 +41,8 @@ func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncer.Summa
 		e.sayDoubts(s, doubts)
 		e.saySettling(doubts, sum.Failed+sum.Waiting > 0)
 	}
-	outcome := report.Outcome{End: ".", IsWarning: len(doubts) > 0 || len(changed) > 0 || sum.IsMixed}
+	isInDoubt := len(doubts) > 0 || len(changed) > 0 || sum.IsMixed
+	outcome := report.Outcome{End: ".", IsWarning: isInDoubt || e.hasFailed(sum)}
 	if s.Collection != nil {
 		outcome.Text = "lanjobs: " + s.Collection.Summary(sum, len(p.Grown))
 	} else {

@@ -44,7 +44,7 @@ func reportByCause(ctx context.Context, c *command.Call, j *apitype.JobView, nod
 		}
 		hasShownOutput := only.LastOutput != "" && c.Report.ShowsOutput()
 		if !hasShownOutput {
-			quote(c, j.Name, groups[0].Tail)
+			quote(c.Report.Warn, j.Name, groups[0].Tail)
 			step = c.Report.StepFor(only)
 		}
 	default:
@@ -62,7 +62,7 @@ func reportByCause(ctx context.Context, c *command.Call, j *apitype.JobView, nod
 		}
 	}
 	text := fmt.Sprintf("lanjobs: %s %s %s", j.Name, j.ID, j.State) + where + screen.Optional(": %s", how) + screen.Optional(" (%s)", screen.OneLine(j.Reason))
-	c.Report.Outcome(report.Outcome{Text: text, End: fullStop + screen.Optional(" %s", step.String())})
+	c.Report.Outcome(report.Outcome{Text: text, End: fullStop + screen.Optional(" %s", step.String()), IsWarning: true})
 	if repair.Command != "" {
 		c.Report.Note("%s%s", exit.Indent, repair)
 	}
@@ -119,6 +119,8 @@ func Correction(j *apitype.JobView) report.Step {
 func SayFailures(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	c.Report.SkipHints()
 	switch {
+	case j.Shards.Failed == 0 && j.Reason != "":
+		c.Report.Warn("lanjobs: %s: %s", j.Name, exit.Sentence(screen.OneLine(j.Reason)))
 	case c.Report.GroupsFailures():
 		c.Report.Failures(failuresOf(j, failedGroups(ctx, c, j), true))
 	case j.Error != nil:

@@ -23,7 +23,7 @@ func WithFirstError(c *command.Call, d follow.Display) follow.Display {
 }
 
 func sayError(c *command.Call, j *apitype.JobView) {
-	quote(c, failedWork(j), j.Error.Attempt.Tail)
+	quote(c.Report.Note, failedWork(j), j.Error.Attempt.Tail)
 	c.Report.Note("lanjobs: %s: %s", j.Name, ErrorSentence(j))
 }
 
@@ -68,9 +68,9 @@ func failedWork(j *apitype.JobView) string {
 }
 
 // quote prints the last message in the output of a task, behind the name of its work.
-func quote(c *command.Call, name, output string) {
+func quote(say func(format string, args ...any), name, output string) {
 	for _, line := range LastMessage(output) {
-		c.Report.Note("%s | %s", name, line)
+		say("%s | %s", name, line)
 	}
 }
 

@@ -2,7 +2,7 @@
 // error, besides questions and the final error.
 //
 // There are two audiences. A terminal gets the calm form, which has no details. A log, and a terminal with --verbose, get every fact.
-// With --quiet, only warnings and failed items are printed.
+// With --quiet, only warnings and failures are printed. A command that fails says why, because cron mails only what is printed.
 //
 // In the calm form, progress disappears when it is over, a failure is told once for each cause, and delivered files and standing conditions
 // are counts in the closing line.
