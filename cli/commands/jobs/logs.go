@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -28,7 +29,8 @@ func logsCommand() *command.Command {
 The output of several tasks has STAGE/N in front of each line, and at a terminal the item.
 #K selects an attempt; the default is the newest. After a retry, -k prints the whole table of a job.
 If a part is missing, as when an attempt has printed more than keep_output, standard error says so.
-The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.`,
+The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.
+With -k or -o json, it is 0 only if the selected tasks have ended and nothing is missing, wherever the output goes. -k also needs their success.`,
 		Takes: command.TakesNode | command.TakesLenientYes,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
@@ -70,7 +72,8 @@ func runLogs(ctx context.Context, c *command.Call) error {
 	if follows {
 		var jobs []apitype.JobView
 		if jobs, err = logs.Follow(ctx, job.ID, await.WatchFailures(ctx, c, follow.Silent(c.Screen), false)); err == nil {
-			reportEnd(ctx, c, &jobs[0])
+			job = &jobs[0]
+			reportEnd(ctx, c, job)
 		}
 	} else {
 		err = logs.Copy(ctx, job.ID)
@@ -82,7 +85,19 @@ func runLogs(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	return logs.Lost(ctx)
+	if !logs.Whole {
+		return logs.Lost(ctx)
+	}
+	if err := cmp.Or(checkEnded(job, ref, logs.Unfinished), logs.Lost(ctx)); err != nil {
+		return err
+	}
+	if !logs.Records {
+		return checkStagesRan(job, ref)
+	}
+	if !follows { // reportEnd has told the failures
+		noteFailedRows(c, job)
+	}
+	return nil
 }
 
 // noteEarlierError names a failed attempt whose output is not printed, because its task has a newer one.
@@ -108,6 +123,7 @@ func logsOf(c *command.Call, job *apitype.JobView, ref task.Ref) (logs *follow.L
 	logs = &follow.Logs{API: c.API, Report: c.Report, Sinks: map[string]*follow.Sink{"": stdout}, Prefix: single == nil}
 	if c.Flags.Bool("keep-order") || printsRecords(c) {
 		logs = await.InOrder(c)
+		logs.Whole = true
 		logs.Records, logs.NeedsSuccess = printsRecords(c), !printsRecords(c) // a record states its failure
 	}
 	if c.Flags.Bool("stderr") {

@@ -5,6 +5,6 @@
 //
 //	no leader or no node       it prints one notice and retries until the user interrupts it
 //	a log cannot be read       it prints one notice and retries until a while after the job has ended
-//	output is missing          Logs.Lost fails if the output can be data, and says it otherwise
+//	output is missing          Logs.Lost fails if the output can be data or must be whole, and says it otherwise
 //	output cannot be written   the command fails
 package follow

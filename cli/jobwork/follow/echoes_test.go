@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/transport/stream"
 )
 
 type bubbleClock struct{ task.Clock }
@@ -27,6 +28,8 @@ func TestRepeatedOutputIsFoldedHoweverItArrives(t *testing.T) {
 		"after a long start":  {"1 start\n|2 start\n|wait|1 bad\n|2 bad\n|1:failed|2:failed", "start\nstart\nbad\n"},
 		"another error":       {"1 start\n|2 start\n|1 bad\n|2 worse\n", "start\nbad\nstart\nworse\n"},
 		"only the beginning":  {"1 start\nbad\n|2 start\n|2:failed", "start\nbad\nstart\n"},
+		"after its own lines": {"1 a\nTrace\n  at\nbad\n|2 b\nTrace\n  at\nbad\n|2:failed", "a\nTrace\n  at\nbad\nb\n"},
+		"another traceback":   {"1 Trace\n  f\n  h\nbad\n|2 Trace\n  g\n|2   h\n|2 bad\n|2:failed", "Trace\n  f\n  h\nbad\nTrace\n  g\n  h\nbad\n"},
 		"a success":           {"1 hello\n|2 hello\n|2:succeeded", "hello\nhello\n"},
 		"like a success":      {"1 hello\n|1:succeeded|2 hello\n", "hello\nhello\n"},
 		"a task that runs on": {"1 hello\n|2 hello\n|wait", "hello\nhello\n"},
@@ -54,5 +57,37 @@ func TestRepeatedOutputIsFoldedHoweverItArrives(t *testing.T) {
 				t.Errorf("%s: %q, want %q", name, &out, c.want)
 			}
 		})
+	}
+}
+
+func TestALogGetsOneTracebackOnce(t *testing.T) {
+	const traceback = "Traceback\n  at f\nbad\n"
+	for printed, want := range map[string]string{traceback: traceback, "bad\n": "bad\nbad\nbad\n"} {
+		for _, inOrder := range []bool{false, true} {
+			var out, diag strings.Builder
+			sinks := map[string]*Sink{"stdout": {Out: &out}, "stderr": {Out: &diag}}
+			logs := &Logs{API: &client.Client{Clock: bubbleClock{}}, Report: report.New(&screen.Screen{Quiet: true}), Sinks: sinks, Fold: true}
+			var p printer = &livePrinter{Logs: logs, attempts: map[task.Fence]*liveAttempt{}}
+			if inOrder {
+				p = newOrderedPrinter(t.Context(), logs, stream.Query{Streams: []string{"stdout", "stderr"}}, func(err error) { t.Error(err) })
+			}
+			for shard := range 3 {
+				for _, r := range []apitype.OutputRecord{
+					{Kind: apitype.OutputBytes, Stream: "stdout", Data: []byte(printed)},
+					{Kind: apitype.OutputBytes, Stream: "stderr", Data: []byte(printed)},
+					{Kind: apitype.OutputAttemptEnd, State: "failed"},
+					{Kind: apitype.OutputShardEnd, State: "failed"},
+				} {
+					r.Shard, r.Fence = shard, task.Fence(shard+1)
+					if err := p.record(t.Context(), &r); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			err := p.finish(t.Context(), true)
+			if err != nil || diag.String() != want || out.String() != strings.Repeat(printed, 3) {
+				t.Errorf("in order: %t: got %q and %q (%v), want all of standard output, and %q", inOrder, &out, &diag, err, want)
+			}
+		}
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"
-	"lanjobs/task/text/wording"
 	"lanjobs/transport/stream"
 )
 
@@ -28,10 +27,10 @@ type livePrinter struct {
 type liveAttempt struct {
 	trace
 	sources     map[string]*Source
-	all         printout               // what it has printed to the terminal, if equal output is folded
-	held        []apitype.OutputRecord // the end of that, which is not yet shown
-	stopWaiting func()                 // ends the wait for the held output
-	written     *apitype.OutputRecord  // set once standard output has gone to a file or pipe
+	errors      printout              // what it has printed to the stream of errors, if equal output is folded
+	errorsTo    *Source               // where that goes
+	stopWaiting func()                // ends the wait for the held output
+	written     *apitype.OutputRecord // set once standard output has gone to a file or pipe
 }
 
 func (p *livePrinter) record(ctx context.Context, r *apitype.OutputRecord) error {
@@ -44,7 +43,7 @@ func (p *livePrinter) record(ctx context.Context, r *apitype.OutputRecord) error
 		if r.Stream == "stdout" && !p.Sinks[r.Stream].TTY && a.written == nil {
 			a.written = &apitype.OutputRecord{Stage: r.Stage, Shard: r.Shard, Cause: causeRepeated}
 		}
-		if p.Fold && p.Sinks[r.Stream].TTY {
+		if p.Fold && r.Stream != "stdout" {
 			return p.hold(ctx, a, r)
 		}
 		_, err := p.source(ctx, a, r).Write(r.Data)
@@ -69,12 +68,13 @@ const echoWait = 2 * time.Second
 
 // hold shows output at once if it is new. Otherwise it shows it when the attempt prints something new, succeeds, or still runs after echoWait.
 func (p *livePrinter) hold(ctx context.Context, a *liveAttempt, r *apitype.OutputRecord) error {
-	a.all.add(r.Data, r.Fence)
-	a.held = append(a.held, *r)
-	if !p.echoes.suspect(&a.all) {
-		return p.release(ctx, a)
+	a.errors.attempt = r.Fence
+	a.errorsTo = p.source(ctx, a, r)
+	due := p.echoes.add(&a.errors, r.Data)
+	if len(due) > 0 {
+		a.endWait()
 	}
-	if a.stopWaiting == nil {
+	if len(a.errors.held()) > 0 && a.stopWaiting == nil {
 		waiting, stop := context.WithCancel(ctx)
 		a.stopWaiting = stop
 		go func() {
@@ -82,36 +82,35 @@ func (p *livePrinter) hold(ctx context.Context, a *liveAttempt, r *apitype.Outpu
 				p.mu.Lock()
 				defer p.mu.Unlock()
 				if waiting.Err() == nil {
-					_ = p.release(ctx, a) // the next write to a terminal that is gone fails too
+					_ = p.release(a) // the next write to a stream that is gone fails too
 				}
 			}
 		}()
 	}
-	return nil
+	_, err := a.errorsTo.Write(due)
+	return err
 }
 
 // release shows the held output of an attempt.
-func (p *livePrinter) release(ctx context.Context, a *liveAttempt) error {
-	for _, r := range a.takeHeld() {
-		p.echoes.shown(&a.all)
-		if _, err := p.source(ctx, a, &r).Write(r.Data); err != nil {
-			return err
-		}
+func (p *livePrinter) release(a *liveAttempt) error {
+	a.endWait()
+	held := p.echoes.release(&a.errors)
+	if len(held) == 0 {
+		return nil
 	}
-	return nil
+	_, err := a.errorsTo.Write(held)
+	return err
 }
 
-func (a *liveAttempt) takeHeld() []apitype.OutputRecord {
+func (a *liveAttempt) endWait() {
 	if a.stopWaiting != nil {
 		a.stopWaiting()
+		a.stopWaiting = nil
 	}
-	held := a.held
-	a.held, a.stopWaiting = nil, nil
-	return held
 }
 
 func (p *livePrinter) gap(ctx context.Context, a *liveAttempt, r *apitype.OutputRecord) error {
-	if err := p.release(ctx, a); err != nil {
+	if err := p.release(a); err != nil {
 		return err
 	}
 	unread := r.Cause == apitype.CauseUnreadable || r.Cause == apitype.CauseNoLog
@@ -132,11 +131,11 @@ func (p *livePrinter) gap(ctx context.Context, a *liveAttempt, r *apitype.Output
 }
 
 func (p *livePrinter) endAttempt(ctx context.Context, a *liveAttempt, end *apitype.OutputRecord) error {
-	a.all.succeeded = end.State == task.ShardSucceeded.String()
-	if len(a.held) > 0 && end.State == task.ShardFailed.String() && p.echoes.hide(&a.all) {
-		a.takeHeld()
+	a.errors.succeeded = end.State == task.ShardSucceeded.String()
+	if a.errorsTo != nil && end.State == task.ShardFailed.String() {
+		p.echoes.hide(&a.errors, a.errorsTo.Sink.TTY)
 	}
-	err := p.release(ctx, a)
+	err := p.release(a)
 	for _, s := range a.sources {
 		err = cmp.Or(err, s.Close())
 	}
@@ -169,7 +168,7 @@ func (p *livePrinter) finish(ctx context.Context, whole bool) (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range p.attempts { // no shard has named these attempts
-		err = cmp.Or(err, p.release(ctx, a))
+		err = cmp.Or(err, p.release(a))
 		if whole && p.Once && a.written != nil {
 			p.losses.add(a.written)
 		}
@@ -177,9 +176,7 @@ func (p *livePrinter) finish(ctx context.Context, whole bool) (err error) {
 			err = cmp.Or(err, s.Close())
 		}
 	}
-	if n := p.echoes.hidden; n > 0 {
-		p.Report.Detail("lanjobs: %s printed the same as an earlier one.", wording.Count(n, "more failed attempt"))
-	}
+	p.echoes.sayHidden(p.Report)
 	return err
 }
 

@@ -43,7 +43,7 @@ type Logs struct {
 	Data         bool // the output is the result of the job, so its tasks wait until it is written
 	Once         bool // a shard that prints and is then repeated spoils the output
 	Whole        bool // incomplete output is an error even at a terminal or in a log
-	Fold         bool // a terminal does not get the output of a failed attempt if an earlier one has printed the same
+	Fold         bool // leave out the errors of a failed attempt if an earlier one has printed the same
 	Records      bool // print a JSON line for each item; needs Query.InOrder, and both streams
 	NeedsSuccess bool // a shard that has not succeeded leaves the output incomplete
 
@@ -56,7 +56,8 @@ type Logs struct {
 	Keep func(context.Context, *Ended) error
 	Live *Logs // if set with Keep, prints the same output as it comes
 
-	Attempts int // after Copy: how many attempts were read
+	Attempts   int // after Copy: how many attempts were read
+	Unfinished int // after Copy with Query.InOrder: how many shards have not ended
 
 	job    task.JobID
 	losses losses

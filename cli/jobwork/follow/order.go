@@ -20,6 +20,7 @@ type orderedPrinter struct {
 	spool    spool
 	attempts map[task.Fence]*recording // from an attempt's first record until its shard ends; bounded by the size of the job
 	batches  failedBatches
+	echoes   echoes // only the goroutine that writes uses it
 
 	due     chan *recording // the shards whose turn has come. When it is full, the stream waits
 	written chan struct{}
@@ -30,6 +31,7 @@ type recording struct {
 	trace
 	tracks     [2]spooled // for each stream
 	succeeded  bool
+	failure    task.Fence            // of the attempt, if its shard has failed
 	isRepeated bool                  // other shards print for some of its items again; see failedBatches
 	end        *apitype.OutputRecord // of its shard; only for Logs.Records
 }
@@ -79,6 +81,9 @@ func (p *orderedPrinter) writeDue(ctx context.Context, fail func(error)) {
 				pending.Reset(sink.Out)
 				pendingFor = name
 			}
+			if p.Fold && rec.failure != 0 && p.streams[i] == "stderr" {
+				rec.tracks[i] = p.withoutEcho(rec.tracks[i], rec.failure, sink)
+			}
 			if err := rec.tracks[i].copyTo(&Source{Sink: &Sink{Out: pending, TTY: sink.TTY}}, buffer); err != nil {
 				fail(err)
 			}
@@ -88,6 +93,21 @@ func (p *orderedPrinter) writeDue(ctx context.Context, fail func(error)) {
 			flush()
 		}
 	}
+}
+
+// withoutEcho returns the standard error of a failed attempt without the end that repeats an earlier one.
+func (p *orderedPrinter) withoutEcho(track spooled, attempt task.Fence, to *Sink) spooled {
+	text, err := io.ReadAll(io.LimitReader(track.reader(), maxEchoBytes+1))
+	if err != nil {
+		return track // its copy reports the error
+	}
+	out := &printout{attempt: attempt}
+	fresh := p.echoes.add(out, text)
+	if !p.echoes.hide(out, to.TTY) {
+		p.echoes.release(out)
+		return track
+	}
+	return p.spool.truncate(track, int64(len(fresh)))
 }
 
 func (p *orderedPrinter) record(ctx context.Context, r *apitype.OutputRecord) error {
@@ -113,7 +133,10 @@ func (p *orderedPrinter) record(ctx context.Context, r *apitype.OutputRecord) er
 
 func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *apitype.OutputRecord) error {
 	succeeded := end.State == task.ShardSucceeded.String()
-	if p.NeedsSuccess && !succeeded && end.State != task.StageSkipped.String() {
+	switch {
+	case !stream.HasEnded(end.State):
+		p.Unfinished++
+	case p.NeedsSuccess && !succeeded && end.State != task.StageSkipped.String():
 		p.losses.add(&apitype.OutputRecord{Stage: end.Stage, Shard: end.Shard, State: end.State, Cause: causeNoSuccess})
 	}
 	if p.Records {
@@ -125,6 +148,9 @@ func (p *orderedPrinter) endShard(ctx context.Context, rec *recording, end *apit
 		}
 		p.free(rec)
 		return nil
+	}
+	if !succeeded {
+		rec.failure = end.Fence
 	}
 	p.losses.addGaps(&rec.trace, end)
 	if end.Printed != nil && p.streams[0] == "stdout" && p.Query.Times == "" && p.Query.Tail == 0 {
@@ -170,5 +196,6 @@ func (p *orderedPrinter) finish(ctx context.Context, whole bool) error {
 	_ = p.release(ctx, p.batches.flush()...) // its error is that of ctx
 	close(p.due)
 	<-p.written
+	p.echoes.sayHidden(p.Report)
 	return context.Cause(ctx)
 }
