@@ -31,27 +31,58 @@ func (p *play) judge(c *command) {
 		limit++
 	}
 	for {
-		p.finish(c)
+		c = p.waitIfAsked(p.finish(c))
 		steps = append(steps, fmt.Sprintf("lanjobs %s (exit code %d)", c.line, c.exitCode()))
 		flaws := p.flaws(c)
 		if c.exitCode() == 0 && len(flaws) > 0 {
 			p.T.Fatalf("law 1: lanjobs %s has exited with 0, but:\n%s", c.line, strings.Join(flaws, "\n"))
 		}
 		delivers := p.kind.deliversTable(c.line) || p.kind.deliversFiles(c.line)
-		isRightToFail := len(p.damaged) > 0 && len(flaws) == 0
-		if delivers && (c.exitCode() == 0 || isRightToFail) {
+		isRightToFail := len(p.damaged) > 0 && len(flaws) == 0 && !p.statesOpenFailure(c)
+		isDelivered := c.exitCode() == 0 && !p.statesOpenFailure(c)
+		if delivers && (isDelivered || isRightToFail) {
 			return
 		}
 		if len(steps) > limit {
 			p.T.Fatalf("law 2: these commands do not lead to a delivery:\n%s", strings.Join(slices.Concat(steps, flaws), "\n"))
 		}
-		if strings.HasPrefix(c.line, "retry ") {
+		if strings.HasPrefix(c.line, "retry ") && p.kind.isSync() {
 			p.awaitEnd() // the hint has no --wait
 		}
 		line := p.hint(c)
 		p.touchRemade(line)
 		c = p.start(line)
 	}
+}
+
+var asksToWait = regexp.MustCompile(`(?m)lanjobs (wait j\S+)$`)
+
+// waitIfAsked follows the hint of a command that has come too early, and repeats that command. It returns the last command.
+func (p *play) waitIfAsked(c *command) *command {
+	match := asksToWait.FindStringSubmatch(c.stderr())
+	if match == nil || c.exitCode() == 0 {
+		return c
+	}
+	p.finish(p.start(match[1]))
+	return p.finish(p.start(c.line))
+}
+
+// failedRow matches a JSON record or a row of CSV whose task has failed.
+var failedRow = regexp.MustCompile(`"state":"failed"|^"item\d+","failed"`)
+
+// statesFailure reports whether a command that only reads a job has printed a row which says that an item has failed, and that is true.
+func (p *play) statesFailure(c *command, item string) bool {
+	if !strings.HasPrefix(c.line, "logs ") && !strings.HasPrefix(c.line, "show ") {
+		return false
+	}
+	isItsRow := func(row string) bool { return strings.Contains(row, item) && failedRow.MatchString(row) }
+	return slices.ContainsFunc(strings.Split(c.stdout(), "\n"), isItsRow) && p.stateOf(item) == "failed"
+}
+
+// statesOpenFailure reports whether such a row is that of an item which the user has not given up. The command has then not delivered,
+// whatever its exit code is, and law 2 applies.
+func (p *play) statesOpenFailure(c *command) bool {
+	return slices.ContainsFunc(p.items, func(item string) bool { return !p.damaged[item] && p.statesFailure(c, item) })
 }
 
 // remakesOutput matches the hint that runs finished tasks again, because their output is lost.
@@ -88,7 +119,8 @@ var hints = []*regexp.Regexp{
 // hint returns the line that the user types after a command has not delivered: the one that it has printed, or else the usual one.
 func (p *play) hint(c *command) string {
 	usual := cmp.Or(p.kind.again, p.kind.line)
-	if c.exitCode() == 0 || strings.Contains(c.stderr(), "the same command again") {
+	showsNoTrouble := c.exitCode() == 0 && !p.statesOpenFailure(c)
+	if showsNoTrouble || strings.Contains(c.stderr(), "the same command again") {
 		return usual
 	}
 	for _, pattern := range hints {
@@ -102,15 +134,15 @@ func (p *play) hint(c *command) string {
 // flaws compares what a command delivers with the latest successes.
 func (p *play) flaws(c *command) (flaws []string) {
 	if p.kind.deliversFiles(c.line) {
-		flaws = append(flaws, p.compare("the folder", p.inFolder())...)
+		flaws = append(flaws, p.compare(c, "the folder", p.inFolder())...)
 	}
 	if p.kind.deliversTable(c.line) {
-		flaws = append(flaws, p.compare("the output", c.inTable())...)
+		flaws = append(flaws, p.compare(c, "the output", c.inTable())...)
 	}
 	return flaws
 }
 
-func (p *play) compare(place string, values []string) (flaws []string) {
+func (p *play) compare(c *command, place string, values []string) (flaws []string) {
 	for _, item := range p.items {
 		got := valuesOf(item, values)
 		successes := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
@@ -119,7 +151,7 @@ func (p *play) compare(place string, values []string) (flaws []string) {
 			want = successes[len(successes)-1].result
 		}
 		switch {
-		case want == nil && !p.damaged[item]:
+		case want == nil && !p.damaged[item] && !p.statesFailure(c, item):
 			flaws = append(flaws, item+" has never succeeded")
 		case len(got) == 1 && slices.Equal(got, p.latestOfNewestJob(successes)):
 		case len(want) > 1 && p.isAnnouncedSecondPass(item, got, successes):
