@@ -16,7 +16,7 @@ func (s *StageSpec) StoresFiles() bool { return s.KeepsFiles() || len(s.Checkpoi
 type Checkpoint struct {
 	Seq  uint64 `json:"seq"`
 	Data []byte `json:"data"`
-	// Output is the content of the file LANJOBS_OUTPUT. Only a stage with checkpoint_files saves it.
+	// Output is the content of the file LANJOBS_OUTPUT. A stage that is not Strict saves it only with checkpoint_files.
 	Output []byte `json:"output,omitempty" codec:",omitempty" wire:"later"`
 }
 

@@ -212,7 +212,7 @@ func taskMain(args []string) int {
 			return code
 		}
 	}
-	fmt.Fprintln(os.Stderr, "lanjobs:", err)
+	fmt.Fprintln(os.Stderr, "lanjobs:", err, task.Explain(err).Hint)
 	if errors.Is(err, task.ErrStaleFence) || errors.Is(err, task.ErrConflict) {
 		return 7
 	}
@@ -222,8 +222,12 @@ func taskMain(args []string) int {
 func taskCommand(c *taskclient.Client, args []string) (int, error) {
 	ctx := context.Background()
 	switch args[0] {
-	case "save":
-		reply, err := c.SaveCheckpoint(ctx, []byte(args[1]))
+	case "save", "save-at-stop":
+		save := c.SaveCheckpoint
+		if args[0] == "save-at-stop" {
+			save = c.SaveCheckpointAtStop
+		}
+		reply, err := save(ctx, []byte(args[1]))
 		if err == nil {
 			fmt.Println("saved", reply.Seq)
 		}

@@ -19,8 +19,8 @@ import (
 	"lanjobs/task/runner/workspace"
 )
 
-// checkpointer saves the checkpoints of one attempt. With checkpoint_files it adds the files and the output lines to each. Otherwise it
-// looks what a checkpoint leaves behind.
+// checkpointer saves the checkpoints of one attempt, with their files and output lines. It looks what a checkpoint leaves behind, and then
+// refuses it or tells the ledger.
 type checkpointer struct {
 	record      *record
 	assignment  *task.Assignment
@@ -30,6 +30,8 @@ type checkpointer struct {
 	clock       task.Clock
 	saver       *atomic.Pointer[autoSaver]
 	hasLostStep func() bool // asks the guard
+	baseline    *workspace.Baseline
+	refusal     *atomic.Pointer[task.Warning]
 
 	mu       sync.Mutex    // held while it looks
 	unsaved  task.Unsaved  // the worst so far
@@ -42,7 +44,7 @@ func (r *Runner) newCheckpointer(a *attempt, paths *files.Paths) *checkpointer {
 		return answer.HasLostStep
 	}
 	return &checkpointer{record: a.record, assignment: &a.assignment, paths: paths, backend: r.cfg.Backend, carrier: r.cfg.Carrier, clock: r.clock, saver: &a.saver,
-		hasLostStep: hasLostStep}
+		hasLostStep: hasLostStep, baseline: &a.baseline, refusal: &a.refusal}
 }
 
 // watchCheckpointFiles lets the endpoint of each running task watch its file LANJOBS_CHECKPOINT. Most short tasks end between two calls.
@@ -56,20 +58,18 @@ func (r *Runner) watchCheckpointFiles() {
 	}
 }
 
-// errLostStep protects a program that does not check how its steps end. It has outlived its shell only for its stop_grace.
-var errLostStep = task.NewProblem(task.ErrInvalid, "the earlier checkpoint stays: the stop has ended a step of the task, which may be only half done",
-	"if the program checks the exit codes of its steps, start it with exec")
-
 // save stores a checkpoint with a text, and returns when the ledger has it.
-func (c *checkpointer) save(ctx context.Context, text []byte) (reply taskclient.CheckpointReply, err error) {
+func (c *checkpointer) save(ctx context.Context, req taskclient.CheckpointRequest) (reply taskclient.CheckpointReply, err error) {
 	saver := c.saver.Load()
-	if saver == nil && exists(c.paths.Stop) && c.hasLostStep() {
-		return reply, errLostStep
+	if saver == nil && !req.AtStop {
+		if err := c.refuseLostStep(ctx); err != nil {
+			return reply, err
+		}
 	}
 	if saver == nil {
-		return c.saveNow(ctx, text)
+		return c.saveNow(ctx, req.Text)
 	}
-	if len(text) > 0 {
+	if len(req.Text) > 0 {
 		return reply, task.NewProblem(task.ErrInvalid, "with checkpoint_every, a checkpoint cannot have a text, which would not fit the files of the next automatic save",
 			"write the text into one of the checkpoint_files, or remove checkpoint_every")
 	}
@@ -78,6 +78,10 @@ func (c *checkpointer) save(ctx context.Context, text []byte) (reply taskclient.
 }
 
 func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclient.CheckpointReply, err error) {
+	if err := c.refuseLeftFiles(); err != nil {
+		return reply, err
+	}
+	c.refusal.Store(nil)
 	save := task.CheckpointSave{Data: text, Unsaved: c.lookForUnsaved(len(text))}
 	save.AfterStop = c.record.CheckpointEvery != 0 && exists(c.paths.Stop)
 	switch last := c.backend.LastCheckpoint(c.assignment); {
@@ -101,7 +105,7 @@ func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclie
 		reply.Seq, err = c.backend.Checkpoint(ctx, c.assignment, save)
 		return err
 	}
-	if c.savesFiles() {
+	if c.record.savesCheckpointFiles() {
 		err = c.record.Workspace.SaveCheckpoint(ctx, c.carrier, record)
 	} else {
 		err = record(ctx, nil)
@@ -113,17 +117,13 @@ func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclie
 	return reply, err
 }
 
-func (c *checkpointer) savesFiles() bool {
-	return c.record.Workspace != nil && len(c.record.Workspace.CheckpointFiles) > 0
-}
-
 // keptEarlier tells a task why its files were not saved.
 const keptEarlier = "the earlier checkpoint stays: the task was told to stop and gives the same text again, so its files may hold a half-done step"
 
 // mayBeCutShort reports whether a stop may have cut a step that writes the checkpoint's files. A trap that saves the old position once more
 // would then store it with files that are ahead.
 func (c *checkpointer) mayBeCutShort() bool {
-	hasPosition := c.savesFiles() && c.record.CheckpointEvery == 0
+	hasPosition := c.record.savesCheckpointFiles() && c.record.CheckpointEvery == 0
 	return hasPosition && c.record.OnStop != task.OnStopTrust && exists(c.paths.Stop)
 }
 
@@ -138,7 +138,7 @@ const (
 func (c *checkpointer) lookForUnsaved(textSize int) task.Unsaved {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.record.SavesOutput && !c.savesFiles() { // checkpoint_files: []
+	if c.record.SavesOutput && !c.record.savesCheckpointFiles() { // checkpoint_files: [], or refuseLeftFiles has looked
 		return task.Unsaved{}
 	}
 	if c.unsaved.Kind < task.UnsavedOutput && !c.record.SavesOutput && hasContent(c.paths.Output) {
@@ -188,6 +188,3 @@ func restoreOutput(p files.Paths, cp *task.Checkpoint) error {
 	}
 	return os.WriteFile(p.Output, cp.Output, 0o600)
 }
-
-// checkpointWarnings returns the warnings about checkpoints that were refused.
-func (a *attempt) checkpointWarnings() []task.Warning { return nil }

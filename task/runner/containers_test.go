@@ -44,6 +44,7 @@ func TestContainers(t *testing.T) {
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
 		"zero after a stop": containerExitsWithZeroAfterAStop, "pipes": containerFinishesPipes, "checkpoint_every": containerSavesByItself,
 		"unmounted": containerLeavesFiles, "overwritten": containerOverwritesFiles, "other CPU": containerCannotExec,
+		"refused checkpoints":   containerRefusesCheckpoints,
 		"overwritten elsewhere": containerOverwritesFilesOfOtherFolders,
 		"pull":                  containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {

@@ -31,7 +31,8 @@ func Group() *command.Command {
 	need := command.Flag{Name: "need", Value: time.Duration(0), Usage: "fail with exit code 7 if the lease is valid for less than `TIME`"}
 	return &command.Command{Name: "task", Short: "commands for use inside a task: lanjobs help tasks", Commands: []*command.Command{
 		{Name: "info", Short: "print this task's details as JSON, including any reason to stop", Run: inTask(taskInfo)},
-		{Name: "checkpoint", Operands: "[get]", Max: 1, Short: "save standard input and the checkpoint_files; get: print the last one", Run: inTask(taskCheckpoint)},
+		{Name: "checkpoint", Operands: "[get]", Max: 1, Short: "save standard input and the checkpoint_files; get: print the last one", Run: inTask(taskCheckpoint),
+			Flags: []command.Flag{{Name: "at-stop", Value: false, Usage: "save even if the stop signal has ended a step; for a call that saves only finished work, as in a trap"}}},
 		{Name: "progress", Operands: "DONE", Min: 1, Max: 1, Short: "report progress: 40% or 3/10", Run: inTask(taskProgress),
 			Flags: []command.Flag{{Name: "message", Short: "m", MayBeEmpty: true, Usage: "describe the current step: `TEXT` (may be empty)"}}},
 		{Name: "next", Short: "finish the current item and print the next one; exit 1 if none is left", Run: inTask(taskNext)},
@@ -95,7 +96,11 @@ func taskCheckpoint(ctx context.Context, c *command.Call, t *taskclient.Client) 
 	if err != nil {
 		return err
 	}
-	reply, err := t.SaveCheckpoint(ctx, data)
+	save := t.SaveCheckpoint
+	if c.Flags.Bool("at-stop") {
+		save = t.SaveCheckpointAtStop
+	}
+	reply, err := save(ctx, data)
 	if reply.Note != "" {
 		c.Report.Warn("lanjobs: %s.", reply.Note)
 	}

@@ -19,21 +19,27 @@ func (r *Ref) Writing(clock task.Clock) (w process.Writing) {
 	return w
 }
 
-// HasLostStep asks init for the result of process.Stop.HasLostStep.
-func (r *Ref) HasLostStep(clock task.Clock) (hasLost bool) {
-	_ = r.ask(opSteps, clock, &hasLost) // the init of an earlier release does not answer, and has killed the others
-	return hasLost
+// HasLostStep asks init for the results of process.Stop.HasLostStep and ShellHasLostStep.
+func (r *Ref) HasLostStep(clock task.Clock) (ofProgram, ofShell bool) {
+	_ = r.ask(opSteps, clock, &ofProgram, &ofShell) // the init of an earlier release gives at most the first answer
+	return ofProgram, ofShell
 }
 
-// ask sends a question to init, and decodes its answer.
-func (r *Ref) ask(question op, clock task.Clock, answer any) error {
+// ask sends a question to init, and decodes its answers.
+func (r *Ref) ask(question op, clock task.Clock, answers ...any) error {
 	conn, err := r.send(question)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	_ = conn.SetReadDeadline(clock.Wall().Add(lookTimeout))
-	return json.NewDecoder(io.LimitReader(conn, maxAnswer)).Decode(answer)
+	decoder := json.NewDecoder(io.LimitReader(conn, maxAnswer))
+	for _, answer := range answers {
+		if err := decoder.Decode(answer); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Terminate sends SIGTERM to the command. It does not block. A signal through the stand-in could arrive after the next thaw.

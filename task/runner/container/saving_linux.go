@@ -63,8 +63,9 @@ func (in *containerInit) answerSteps(conn net.Conn) {
 	in.mu.Lock()
 	stop := in.stop
 	in.mu.Unlock()
-	hasLost := stop != nil && stop.members.HasLostStep()
-	_ = json.NewEncoder(conn).Encode(hasLost) // fails only if the guard has given up
+	answers := json.NewEncoder(conn) // fails only if the guard has given up
+	_ = answers.Encode(stop != nil && stop.members.HasLostStep())
+	_ = answers.Encode(stop != nil && stop.members.ShellHasLostStep())
 }
 
 // terminate obeys opTerm.

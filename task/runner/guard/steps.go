@@ -1,14 +1,17 @@
 package guard
 
-// answerSteps handles OpSteps: has the task's first process ended at a stop, and has another of its programs lost a step since?
+// answerSteps handles OpSteps: has a program of the task lost a step at a stop? A shell counts only in a strict stage.
 func (g *guard) answerSteps(a *attempt, question int64) {
 	g.mu.Lock()
-	signalled := a.stop.members
+	members := a.stop.members
+	isSignalled := a.stop.signalled // a step that has ended before the signal is whole
 	g.mu.Unlock()
-	hasLost := signalled.HasLostStep()
+	ofProgram := members.HasLostStep()
+	ofShell := isSignalled && members.ShellHasLostStep()
 	if c := a.launch.Container; c != nil {
-		hasLost = c.HasLostStep(g.clock)
+		ofProgram, ofShell = c.HasLostStep(g.clock)
 	}
+	hasLost := ofProgram || ofShell && a.launch.Strict
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.notify(&Message{Op: OpSteps, X: a.x, From: question, HasLostStep: hasLost})

@@ -104,6 +104,7 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 		}
 	}
 	w.Inventory.Add(w, names)
+	w.Baseline.Add(w, names)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, name := range names {

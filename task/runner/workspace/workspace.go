@@ -101,6 +101,7 @@ type Workspace struct {
 	revivedMu sync.Mutex
 
 	Inventory *Inventory `json:"-"` // if set, it learns of the files that FetchItem brings
+	Baseline  *Baseline  `json:"-"` // like Inventory
 
 	// OnlyItem, if set, is the position of the one item whose file Fetch must get.
 	OnlyItem *int64 `json:"-"`
