@@ -19,6 +19,7 @@ stages:
   - name: count
     shards: 8
     retry: {attempts: 5, initial: 1s}
+    checkpoint_files: []                                         # its files are scratch, so a checkpoint needs none
     run: |
       root=$(lanjobs task input init.root)
       total=$(lanjobs task input init.files)

@@ -91,7 +91,7 @@ func TestCheckpoints(t *testing.T) {
 	printHead("ten steps of a second, without the key", "before", "now", "ratio")
 	for _, row := range []struct{ name, start string }{
 		{"no files", ""},
-		{"5,000 results", manyResults},
+		{"5,000 files in a cache", "os.mkdir('cache')\nos.chdir('cache')\n" + manyResults},
 		{"5,000 results that `task result` has saved", manyResults + "helper(\"result\", *names)\n"},
 	} {
 		var was, is float64
@@ -108,7 +108,7 @@ func TestCheckpoints(t *testing.T) {
 	}
 	large("`task result`, before", before, `"result", "model.out"`, nil)
 	large("`task checkpoint` with the key", now, `"checkpoint"`, []string{"model.out"})
-	large("`task checkpoint` without it", now, `"checkpoint"`, nil)
+	large("`task checkpoint` with an empty list", now, `"checkpoint"`, []string{})
 
 	var first, last int64
 	b.cluster(1, false).measure(levelScript, []string{"model.out"}, &first, &last)
@@ -129,7 +129,7 @@ func (c *benchCluster) measureEvery(period, script string, checkpointFiles []str
 		Shell           string            `json:"shell"`
 		Env             map[string]string `json:"env"`
 		Results         []string          `json:"optional_results"`
-		CheckpointFiles []string          `json:"checkpoint_files,omitempty"`
+		CheckpointFiles []string          `json:"checkpoint_files,omitzero"`
 		CheckpointEvery string            `json:"checkpoint_every,omitempty"`
 		Run             string            `json:"run"`
 	}{"measure", "python3", map[string]string{"STORES": strings.Join(stores, " ")}, []string{"*.out"}, checkpointFiles, period, checkpointPrelude + script})

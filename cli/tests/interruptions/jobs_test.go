@@ -47,14 +47,14 @@ func own(file string, p promise) job {
 // ownJobs are written so that an interruption easily changes their results.
 var ownJobs = []job{
 	own("append-with-files.yaml", equal),
-	own("append-without-files.yaml", equalOrCheckpointNamed),
+	own("append-without-files.yaml", equal),
 	own("append-here.sh", equalOrRepeatNamed),
 	own("append.sh", equal),
 	own("outputs-with-files.yaml", equal),
-	own("outputs-without-files.yaml", equalOrCheckpointNamed),
+	own("outputs-without-files.yaml", equal),
 	own("skip-here.sh", equalOrRepeatNamed),
 	own("skip-with-files.yaml", equal),
-	own("skip-without-files.yaml", equalOrCheckpointNamed),
+	own("skip-without-files.yaml", equal),
 	own("skip.sh", equal),
 	own("refuse-here.sh", equalOrRepeatNamed),
 	own("refuse-with-files.yaml", equal),
@@ -66,7 +66,8 @@ var ownJobs = []job{
 	own("close-at-sigterm.sh", equal),
 	// A moment in the trap would hold the task until it is killed.
 	{name: "save-at-sigterm", place: place{file: "save-at-sigterm.yaml"}, promise: equalOrCheckpointNamed,
-		edits: []string{"watched lanjobs task checkpoint; exit", "lanjobs task checkpoint; exit"}},
+		edits: []string{"watched lanjobs task checkpoint --at-stop", "lanjobs task checkpoint --at-stop"}},
+	{name: "trap-goes-on", place: place{file: "trap-goes-on.yaml"}, promise: equal, edits: []string{"watched lanjobs", "lanjobs"}},
 	own("unaware-in-place.yaml", equal),
 	own("unaware-rename.yaml", equal),
 	own("unaware-sigterm.yaml", equal),

@@ -54,7 +54,7 @@ func (c *vmCluster) releasesItsTaskBeforeASleep() {
 
 // savesAtTheEnd is a script that saves its only checkpoint after SIGTERM. That works only while its machine still has a network. It waits
 // the second in which NetworkManager would cut it. An emulated CPU needs another to start lanjobs, which makes the 2 s of slowToEnd.
-const savesAtTheEnd = `trap 'sleep 1; echo last | lanjobs task checkpoint; exit 1' TERM
+const savesAtTheEnd = `trap 'sleep 1; echo last | lanjobs task checkpoint --at-stop; exit 1' TERM
 say start "$(cat "$LANJOBS_CHECKPOINT" 2>/dev/null || echo none)"
 while :; do say tick; sleep 1 & wait; done
 `
