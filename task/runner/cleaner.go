@@ -89,7 +89,7 @@ func (c *cleaner) removeOldLogs() {
 // Otherwise the user could move other people's files there and have root delete them.
 func (c *cleaner) remove(ctx context.Context, x task.ExecutionID, has func(path string) bool) {
 	p := c.cfg.paths(x)
-	names := []string{p.Checkpoint, p.Seq, p.Range, p.Item, p.Stamps, p.Output, p.Stop}
+	names := []string{p.Checkpoint, p.Seq, p.Range, p.Item, p.Stamps, p.Output, p.Watch(), p.Stop}
 	for _, suffix := range preflight.ScriptSuffixes() {
 		names = append(names, p.Script+suffix)
 	}

@@ -213,7 +213,7 @@ func TestTheCopiesOfZshFinish(t *testing.T) {
 	}
 }
 
-func TestAnIdleServerIsNoReader(t *testing.T) {
+func TestAnIdleServerOfAStoredStageCausesNoDoubt(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	if runtime.GOOS != "linux" {
@@ -227,12 +227,12 @@ if os.fork() == 0:
     server.accept()
 sys.stdin.read()`
 	spec, _ := withOut(b, `echo text | python3 -c '`+filter+`'`)
-	spec.Stages[0].Lease.StopGrace = 4 * task.Second
+	spec.Stages[0].Lease.StopGrace = 2 * task.Second
 	x, e := b.run(spec)
 	if o := e.Outcome; o.End != task.EndExited || o.ExitCode != 0 || o.AfterStop != "" {
 		t.Errorf("%+v", o)
 	}
-	if log := b.log(x, "stderr"); !strings.Contains(log, "idle server") || !strings.Contains(log, "left running: python") {
+	if log := b.log(x, "stderr"); !strings.Contains(log, "left running: python") {
 		t.Errorf("the log has %q", log)
 	}
 	b.nothingLeft(x)

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,9 +19,11 @@ import (
 // newDealer returns what hands out the items of an attempt. resumed means that the node has restarted since the task started.
 func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 	rec, p := a.record, a.record.paths(r.cfg)
+	a.watchOutputs(p.Watch(), resumed)
 	return batch.New(batch.Config{Stage: rec.Batch, Range: a.assignment.Range, Paths: p, Workspace: rec.Workspace, Carrier: r.cfg.Carrier, Resumed: resumed,
 		Ask: func(ctx context.Context, step task.Step) (task.Handout, error) {
 			a.outputs.nextItem()
+			a.storeWatch()
 			return r.cfg.Backend.Next(ctx, &a.assignment, step)
 		},
 		Written: func(position int64) (int64, bool) {
@@ -36,7 +39,7 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 		},
 		Told:       func(position int64) bool { return r.isItemCut(a, position) },
 		ReadScript: func(name string) string { return r.readScript(rec, name) },
-		Outputs:    func() ([]task.KV, error) { return readOutputs(p.Output, a.noteOutput) },
+		Outputs:    func() ([]task.KV, error) { return a.outputsOfItem(p.Output) },
 		ItemVars: func(item string) []task.KV {
 			return preflight.ItemVars(&task.StageSpec{Columns: rec.Columns, NewVars: rec.Batch.NewVars}, item)
 		},
@@ -50,6 +53,18 @@ func (r *Runner) newDealer(a *attempt, resumed bool) *batch.Dealer {
 			}
 			return item
 		}})
+}
+
+// outputsOfItem reads the LANJOBS_OUTPUT file of a batch. It returns an error if the current item must not count as finished.
+func (a *attempt) outputsOfItem(path string) ([]task.KV, error) {
+	kvs, err := readOutputs(path, a.noteOutput)
+	if err != nil {
+		return nil, fmt.Errorf("its LANJOBS_OUTPUT file is invalid: %w", err)
+	}
+	if loss, isLost := a.lostOutput(); isLost {
+		return nil, &workspace.Ended{Outcome: loss.ofItem()}
+	}
+	return kvs, nil
 }
 
 // readScript returns the text of a file that the command names, or "" if it cannot be read.

@@ -182,7 +182,7 @@ func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
 	for text, isMissed := range map[string]bool{
 		`sh -c ': >"$OUT/up"; exec tail -f /dev/null' & ` + started:                              true,
 		`sleep 777 & until ps -o comm= -p $! | grep -q sleep; do sleep 0.01; done`:               false,
-		`(sleep 777; kill $$) & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`:         false,
+		`(sleep 777; kill $$) & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`:         true,
 		`sh -c 'sleep 777; echo work' & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`: true,
 	} {
 		spec, _ := withOut(b, text)

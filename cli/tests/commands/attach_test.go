@@ -147,6 +147,9 @@ func TestAttachKeepsArgumentsAndStartsOnce(t *testing.T) {
 			if !slices.Equal(got, words) || strings.HasPrefix(st.Command[3], "~") || st.OnStop != want || b.err.String() != "" {
 				t.Errorf("%q: command %q, on_stop %q, stderr %q", flags, st.Command, st.OnStop, b.err)
 			}
+			if st.Strict {
+				t.Errorf("%q: the stage is strict, so a helper that the program leaves would change its exit code", flags)
+			}
 		})
 	}
 }

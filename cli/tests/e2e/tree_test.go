@@ -65,7 +65,7 @@ func dead(l *harness.Lab, n *harness.Member, job string) (end int) {
 	return l.Ledger.Mark()
 }
 
-// TestProcLeftoverChild: an attempt ends with its command, even if a child keeps its pipes open.
+// TestProcLeftoverChild: an attempt ends even if a child keeps its pipes open. It fails if that child was at work.
 func TestProcLeftoverChild(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)
@@ -78,7 +78,8 @@ func TestProcLeftoverChild(t *testing.T) {
 	}{
 		"quiet":   {"", "sleep 300 & echo done; exit 0", task.JobSucceeded, 0},
 		"failing": {"retry: {attempts: 1}", "sleep 300 & echo done; exit 3", task.JobFailed, 3},
-		"chatty":  {"", "while :; do echo more; sleep 0.2; done & echo done; exit 0", task.JobSucceeded, 0},
+		"chatty":  {"stop_grace: 1s", "while :; do echo more; sleep 0.2; done & echo done; exit 0", task.JobFailed, task.DataError},
+		"stopped": {"", "while :; do echo more; sleep 0.2; done & pid=$!; trap 'kill $pid' EXIT; echo done", task.JobSucceeded, 0},
 		"timed":   {"timeout: 60s", "setsid sleep 300 & echo done; exit 0", task.JobSucceeded, 0},
 	} {
 		id := l.Submit(n, l.File(name, harness.Lease(harness.LongLease)+"\n"+c.keys, c.script))

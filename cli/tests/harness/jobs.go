@@ -66,6 +66,7 @@ while [ ! -e "$GATE" ]; do
   say saved "$n"
   sleep 0.1
 done
+kill $!
 say end "$n"
 `
 

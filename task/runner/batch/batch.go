@@ -49,7 +49,7 @@ type Config struct {
 	Workspace *workspace.Workspace // nil if the attempt transfers no files
 	Carrier   workspace.Carrier
 	Ask       func(context.Context, task.Step) (task.Handout, error) // asks the leader
-	Outputs   func() ([]task.KV, error)                              // reads the task's LANJOBS_OUTPUT file
+	Outputs   func() ([]task.KV, error)                              // reads the task's LANJOBS_OUTPUT file; an error fails the item
 	ItemVars  func(item string) []task.KV
 	Spelled   func(item string) string // the name that a file of a shared folder has on this machine
 	Resumed   bool                     // the node has restarted since the task started
@@ -167,7 +167,7 @@ func (d *Dealer) advance(ctx context.Context) (more bool, err error) {
 			return false, nil
 		}
 		if step.Outputs, err = d.cfg.Outputs(); err != nil {
-			return false, fmt.Errorf("its LANJOBS_OUTPUT file is invalid: %w", err)
+			return false, err
 		}
 	}
 	var got task.Handout

@@ -44,8 +44,11 @@ type Command struct {
 	Private  []string // folders whose files must belong to the user of the node in the end
 	OwnGroup bool     // the runtime gives the container a control group for its memory
 	OnOOM    task.OnOOM
-	// StopGrace is how long the readers of the command's pipes may go on after its end.
+	// StopGrace is how long the command's other programs may go on after its end.
 	StopGrace task.Millis
+	// Strict and ExitCodes are those of guard.Launch.
+	Strict    bool
+	ExitCodes task.ExitCodes
 	// JobFolders are the mounts beside which the command may leave files by mistake. A setup script has none.
 	JobFolders []string
 	// SavesAfterStop means that the stage has checkpoint_every. It enables Fate.NeededNoKill.

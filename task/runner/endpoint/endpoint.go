@@ -165,7 +165,7 @@ func (e *Endpoint) routes() http.Handler {
 		"PUT /v1/range":                 e.leased(e.putRange, 256),
 		"POST /v1/next":                 e.leased(e.postNext, 0),
 		"POST /v1/progress":             e.leased(e.postProgress, 4*task.MaxMessageLength),
-		"PUT /v1/outputs/{name}":        e.leased(e.putOutput, task.MaxOutputBytes+1),
+		"PUT /v1/outputs/{name}":        e.tellingRefusals(e.leased(e.putOutput, task.MaxOutputBytes+1)),
 		"POST /v1/results":              e.leased(e.postResults, 1<<20),
 		"POST /v1/fetched":              e.leased(e.postFetched, 8<<20), // `lanjobs get` sends this request
 		"GET /v1/inputs/{stage}":        e.getInputs,
@@ -288,14 +288,19 @@ func refuseOddPaths(h http.Handler) http.Handler {
 	})
 }
 
-func writeProblem(w http.ResponseWriter, err error) {
+// problemOf explains the error of a request.
+func problemOf(err error) *task.Problem {
 	if _, tooLong := errors.AsType[*http.MaxBytesError](err); tooLong {
 		err = task.NewProblem(task.ErrTooLarge, "the request body is too large", "save the data in a file and send the file's name instead")
 	}
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		err = task.NewProblem(task.ErrNoLeader, "the leader did not answer in time", "repeat the request")
 	}
-	p := *task.Explain(err)
+	return task.Explain(err)
+}
+
+func writeProblem(w http.ResponseWriter, err error) {
+	p := *problemOf(err)
 	status := cmp.Or(statuses[p.Code], http.StatusInternalServerError)
 	if p.Code == task.Explain(task.ErrStaleFence).Code {
 		p.Code = taskclient.LeaseLost

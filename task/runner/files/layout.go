@@ -22,7 +22,7 @@ import (
 // Paths are the files of one attempt. The runner's folder contains:
 //
 //	attempt/X/            LANJOBS_DIR of execution X, removed by Forget; next to it X.checkpoint, X.seq, X.range, X.item, X.incoming/,
-//	                      X.saving/, X.output, X.stop, X.script
+//	                      X.saving/, X.output, X.watch, X.stop, X.script
 //	log/X.0 …             its output, kept as long as its job, if there is room; or an entry of log/short-….pack
 //	copies/N/X.0 …        copies of the output of node N
 //	guard/ID.journal      the attempts of guard ID; ID.log is its own log
@@ -49,6 +49,9 @@ func AttemptPaths(dir, sockets string, x task.ExecutionID) Paths {
 
 // Saving returns the folder into which checkpoint_every copies the files of an attempt.
 func (p Paths) Saving() string { return p.Dir + ".saving" }
+
+// Watch returns the file in which the node notes the outputs that an attempt has lost, or may lose.
+func (p Paths) Watch() string { return p.Dir + ".watch" }
 
 func LogDir(dir string) string { return filepath.Join(dir, "log") }
 

@@ -123,17 +123,11 @@ func isExecError(err error) bool {
 
 // mainEnded ends the processes that remain after the end of a command, and returns the parts that have ended already. It searches for
 // processes only if there can be any, because a search reads every process of the machine. The caller holds mu, which is released while
-// the readers of pipes and the handlers of SIGTERM finish.
+// other programs of the command finish.
 func (g *guard) mainEnded(a *attempt) part {
 	mayLeaveRunning := a.stop.reason == "" && a.mayLeaveRunning()
 	hasLeftovers := g.leftovers(a)
-	var killed []process.Info
-	if hasLeftovers && !mayLeaveRunning && a.mayHaveReaders() {
-		killed = g.finishPipes(a)
-	}
-	if a.stop.signalled && !a.stop.killing {
-		g.finishHandlers(a)
-	}
+	seen := g.finishOthers(a, hasLeftovers && !mayLeaveRunning)
 	if g.children.mains[a.pid] == a { // after a wait, another command may have got the pid
 		delete(g.children.mains, a.pid)
 	}
@@ -146,7 +140,7 @@ func (g *guard) mainEnded(a *attempt) part {
 	case hasLeftovers:
 		a.stop.killing = true
 		g.killers++
-		go g.endLeftovers(a, killed)
+		go g.endLeftovers(a, seen)
 	default:
 		return partMain | partTree
 	}

@@ -20,8 +20,10 @@
 // (package process). An orphan with none of these may belong to any attempt that ran when it began. It is killed when the last of them ends,
 // and named in no log (search_unix.go).
 //
-// Three kinds of process do not end with the command. The readers of its pipes get its stop_grace, because they are still doing its work.
-// After a stop, so do the programs that handle SIGTERM (grace_unix.go).
+// Some processes do not end with the command. After a success with Launch.Strict, all programs of its session get its stop_grace, except
+// for helpers such as sleep. Exit.CutWork names those that need longer, or that a stop has reached meanwhile. After any other end, only the
+// readers of its pipes get that time (leftovers_unix.go). After a stop, so do the programs that handle SIGTERM (grace_unix.go). Windows has
+// no session that would tell work from a daemon, so all processes end with the command there.
 // Shared agents such as gpg-agent may be serving other tasks, also of other guards, so the node kills them once it runs no task.
 //
 // # Survivors

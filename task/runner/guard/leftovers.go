@@ -30,10 +30,13 @@ func (l *Leftovers) String() string {
 	return strings.Join(l.Programs[:min(len(l.Programs), maxNames)], ", ")
 }
 
-// mayLeaveRunning reports whether the programs of a command that has ended by itself may wait for OpDisown.
-func (a *attempt) mayLeaveRunning() bool {
-	return a.launch.LeaveRunning && a.status.Signal == 0 && a.launch.ExitCodes.Meaning(a.status.Code) == task.ExitOK
+// hasSucceeded reports whether the exit code of an ended command means success.
+func (a *attempt) hasSucceeded() bool {
+	return a.status.Signal == 0 && a.launch.ExitCodes.Meaning(a.status.Code) == task.ExitOK
 }
+
+// mayLeaveRunning reports whether the programs of a command that has ended by itself may wait for OpDisown.
+func (a *attempt) mayLeaveRunning() bool { return a.launch.LeaveRunning && a.hasSucceeded() }
 
 // leftoverNote returns what the log of an ended attempt says about its leftovers, if anything.
 func (a *attempt) leftoverNote() string {
@@ -44,7 +47,7 @@ func (a *attempt) leftoverNote() string {
 	case a.hasWaited:
 		return fmt.Sprintf("[lanjobs: these programs keep running: %s. What they print from now on is discarded%s]\n", a.leftovers, a.launch.LeaveCaveat)
 	case a.status.Code == 0 && a.status.Signal == 0:
-		return a.pipeNote + fmt.Sprintf("[lanjobs: the task ended, so lanjobs stopped the programs that it left running: %s. To keep a service running, "+
+		return fmt.Sprintf("[lanjobs: the task ended, so lanjobs stopped the programs that it left running: %s. To keep a service running, "+
 			"set leave_running: true, or start it with the service manager of the machine]\n", a.leftovers)
 	}
 	return ""

@@ -43,14 +43,16 @@ func SplitAgents(procs []Info, session int) (own, agents []Info) {
 // otherHelpers serve only the task that has started them.
 var otherHelpers = []string{sleepProgram, "ssh-agent", "dbus-daemon", "dbus-launch"}
 
+// isExpendable reports whether nobody will miss a process once its task has ended.
+func isExpendable(p Info) bool {
+	isCredentialCache := func(arg string) bool { return strings.HasSuffix(arg, "credential-cache--daemon") }
+	if strings.HasPrefix(p.Name, "git") && slices.ContainsFunc(readArguments(p.PID), isCredentialCache) {
+		return true
+	}
+	return p.Dying || slices.Contains(otherHelpers, p.Name)
+}
+
 // AreHelpers reports whether nobody will miss some processes once their task has ended.
 func AreHelpers(procs []Info) bool {
-	for _, tree := range treesOf(procs) {
-		isWatchdog := len(tree) == 2 && tree[0].Forked && tree[1].Name == sleepProgram // as in: (sleep 600; kill $$) &
-		isNeeded := func(p Info) bool { return !p.Dying && !slices.Contains(otherHelpers, p.Name) }
-		if !isWatchdog && slices.ContainsFunc(tree, isNeeded) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(procs, func(p Info) bool { return !isExpendable(p) })
 }

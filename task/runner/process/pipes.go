@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/text/wording"
@@ -14,95 +13,85 @@ import (
 
 // This file lets the programs finish that read what an ended command has written, as xz does in: tee >(xz > dump.xz)
 
-// Pipes finishes the pipes of a command that has ended.
-type Pipes struct {
+// Remains are the processes of a command that has ended.
+type Remains struct {
 	Session int           // the command's. A daemon has left it, and is not waited for
-	List    func() []Info // returns the processes that the command has left
-	Grace   time.Duration // the command's stop_grace
-	// Pause waits a moment. It returns how long the processes could run, and reports whether there is more time.
-	Pause func() (ran time.Duration, hasTime bool)
+	List    func() []Info // returns the processes
+	Pause   func() bool   // waits a moment, and reports whether there is more time
 }
 
-// Finish waits until no process reads a pipe of the command. It kills the others that hold such a pipe open.
-func (p Pipes) Finish() (end Finished) {
+// FinishPipes waits until no process reads a pipe of the command. It kills the others that hold such a pipe open.
+func (r Remains) FinishPipes() (end Finished) {
 	readers := map[int]bool{} // a program stays a reader after it has closed its input
-	watch := newIdleWatch(p.Grace)
 	for {
 		var programs []program
-		for _, tree := range treesOf(p.List()) {
+		for _, tree := range treesOf(r.List()) {
 			programs = append(programs, program{tree: tree, pipeUse: pipeUseOf(tree)})
 		}
-		watch.judge(programs)
-		roles := rolesOf(programs, p.Session, readers)
-		written := outputsOf(programs)
-		end.cut = nil
+		roles := rolesOf(programs, r.Session, readers)
+		var unfinished []program
 		for i, program := range slices.Backward(programs) { // the end of a pipeline first, or it would take the kill for the end of its input
 			switch roles[i] {
 			case reading:
 				readers[program.root().PID] = true
-				end.cut = append(end.cut, program.tree...)
+				unfinished = append(unfinished, program)
 			case blocking:
 				KillAll(program.tree)
 				end.Killed = append(end.Killed, program.tree...)
 			}
-			isGivenUp := program.hasRested && program.mayBeIdle(written) && len(program.inputs)+len(program.fifos) > 0
-			if isGivenUp && !slices.Contains(end.idle, program.root().Name) {
-				end.idle = append(end.idle, program.root().Name)
-			}
 		}
-		if !end.IsCut() && !slices.Contains(roles, undecided) {
+		if len(unfinished) == 0 && !slices.Contains(roles, undecided) {
 			return end
 		}
-		ran, hasTime := p.Pause()
-		if !hasTime {
+		if !r.Pause() {
+			end.cut = cutAmong(unfinished)
 			return end
 		}
-		watch.advance(programs, ran)
 	}
 }
 
-// Finished is what has become of the programs at the pipes of a command.
-type Finished struct {
-	Killed []Info   // they held a pipe open
-	cut    []Info   // the readers that were left when the time was up
-	idle   []string // the names of the servers that were taken for no readers
+// cutAmong returns the processes of the readers that have not finished in time. A server without clients has only inherited its pipe.
+func cutAmong(readers []program) (cut []Info) {
+	for _, reader := range readers {
+		if !reader.isDrained || !onlyListens(reader.tree) {
+			cut = append(cut, reader.tree...)
+		}
+	}
+	return cut
 }
 
-// IsCut reports whether readers were left when the time was up.
+// Finished is what has become of the Remains of a command.
+type Finished struct {
+	Killed []Info // they held a pipe open
+	cut    []Info // those that were waited for in vain
+}
+
+// IsCut reports whether some programs have not finished.
 func (f Finished) IsCut() bool { return len(f.cut) > 0 }
 
-// Note returns what the log of the task says about programs that had a pipe as their input, and have not ended. It may be empty.
-func (f Finished) Note() string {
-	list := func(names []string) string {
-		const maxNames = 5
-		return wording.FirstFew(slices.Compact(slices.Sorted(slices.Values(names))), maxNames, ", ")
+// CutNames returns the names of the first few of them, or "".
+func (f Finished) CutNames() string {
+	const maxNames = 5
+	names := task.Map(f.cut, func(p Info) string { return cmp.Or(p.Name, "?") })
+	return wording.FirstFew(slices.Compact(slices.Sorted(slices.Values(names))), maxNames, ", ")
+}
+
+// PipeNote returns what the log of the task says after FinishPipes. It may be empty.
+func (f Finished) PipeNote() string {
+	if !f.IsCut() {
+		return ""
 	}
-	switch {
-	case f.IsCut():
-		return fmt.Sprintf("[lanjobs: a program still had a pipe of the task as its input after stop_grace, so its output may be cut short. lanjobs stopped: %s. %s]\n",
-			list(task.Map(f.cut, func(p Info) string { return p.Name })), task.StopPipe.Remedy())
-	case len(f.idle) > 0:
-		return fmt.Sprintf("[lanjobs: %s had a pipe of the task as its input, but only rested and listened on a socket, so lanjobs took it for an idle server. %s]\n",
-			list(f.idle), task.StopPipe.Remedy())
-	}
-	return ""
+	return fmt.Sprintf("[lanjobs: a program still had a pipe of the task as its input after stop_grace, so its output may be cut short. lanjobs stopped: %s. %s]\n",
+		f.CutNames(), task.StopPipe.Remedy())
 }
 
 // program is a process that a command has left, with its descendants.
 type program struct {
 	tree []Info
 	pipeUse
-	hasRested bool // it has seemed to be an idle server for idleWatch.idleTime
-	isWriting bool // its standard output is a growing file, or leads to one
 }
 
 func (p program) root() Info { return p.tree[0] }
-
-// mayBeIdle reports whether the program is a server that has nothing to do now, and can get no more input from these pipes.
-func (p program) mayBeIdle(written []pipeID) bool {
-	hasNothingToDo := p.onlyListens && !p.isWriting
-	return hasNothingToDo && !overlap(p.inputs, written) && !overlap(p.fifos, written)
-}
 
 func outputsOf(programs []program) (written []pipeID) {
 	for _, p := range programs {
@@ -116,15 +105,13 @@ type pipeID uint64
 
 // pipeUse is what a program does with pipes. It leaves out those between its own processes.
 type pipeUse struct {
-	inputs   []pipeID // the pipes without a name that it reads
-	fifos    []pipeID // the named ones
-	outputs  []pipeID // all that it could write to
-	isHidden bool     // the system does not show its files
-	isServer bool     // a shell has started it with &, and it rests with nothing left to read
-	isBusy   bool     // it has closed its input, but has not come to rest since; zstd does so before it closes its output
-	// onlyListens means that it rests with nothing left to read, listens on a socket, and has no connection.
-	onlyListens bool
-	stdouts     []stdoutFile // of all its processes
+	inputs    []pipeID // the pipes without a name that it reads
+	fifos     []pipeID // the named ones
+	outputs   []pipeID // all that it could write to
+	isHidden  bool     // the system does not show its files
+	isServer  bool     // a shell has started it with &, and it rests with nothing left to read
+	isBusy    bool     // it has closed its input, but has not come to rest since; zstd does so before it closes its output
+	isDrained bool     // it rests with nothing left to read, and does not sleep
 }
 
 // role says what becomes of a program.
@@ -149,15 +136,13 @@ func rolesOf(programs []program, session int, known map[int]bool) []role {
 		hasInput := len(p.inputs) > 0 || p.isHidden
 		isDone := p.isServer && !overlap(p.inputs, written)
 		isReader := len(p.fifos) > 0 || hasInput && !isDone
-		mayBeIdle := p.mayBeIdle(written)
 		switch {
 		case root.SID != session || root.Name == sleepProgram:
-		case mayBeIdle && p.hasRested: // it may have been taken for a reader while it was starting
 		case known[root.PID]:
 			roles[i] = reading
 		case overlap(p.inputs, leftOpen): // a shell starts a pipeline from the left. A younger writer has only inherited the command's pipe
 			roles[i] = fed
-		case overlap(p.inputs, inDoubt), isReader && mayBeIdle:
+		case overlap(p.inputs, inDoubt):
 			roles[i] = undecided
 		case isReader:
 			roles[i] = reading
@@ -211,9 +196,6 @@ func pipeUseOf(tree []Info) (use pipeUse) {
 			ofRoot = ends
 			use.isHidden = isHidden
 		}
-		if file, isFile := stdoutOf(p.PID); isFile {
-			use.stdouts = append(use.stdouts, file)
-		}
 		for _, end := range ends {
 			switch {
 			case end.writes:
@@ -238,7 +220,7 @@ func pipeUseOf(tree []Info) (use pipeUse) {
 	isAtRest := !slices.ContainsFunc(tree, func(p Info) bool { return isWorking(p.PID) })
 	willGoOn := slices.ContainsFunc(tree, func(p Info) bool { return p.Name == sleepProgram })
 	use.isServer = mayBeServer && isAtRest && len(use.fifos) == 0 && !slices.ContainsFunc(read, holdsData)
-	use.onlyListens = isAtRest && !willGoOn && onlyListens(tree) && !slices.ContainsFunc(read, holdsData)
+	use.isDrained = isAtRest && !willGoOn && !slices.ContainsFunc(read, holdsData)
 	use.isBusy = !isAtRest && hasClosedInput(root.PID)
 	return use
 }

@@ -58,5 +58,3 @@ func isWorking(int) bool      { return false }
 func hasClosedInput(int) bool { return false }
 func holdsData(pipeEnd) bool  { return false }
 func onlyListens([]Info) bool { return false }
-
-func stdoutOf(int) (file stdoutFile, isFile bool) { return file, false }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -38,36 +37,27 @@ func pipesOf(pid int) (ends []pipeEnd, isHidden bool) {
 	return ends, false
 }
 
-// writesOwnFile reports whether a process has a regular file open for writing, besides the standard streams that it has inherited.
-func writesOwnFile(pid int) bool {
-	for fd := unix.Stderr + 1; fd < maxDescriptors; fd++ {
-		path := descriptorOf(pid, fd)
+// writesFile reports whether a process has a regular file open for writing. The standard streams may be the log of a server, so only
+// standard output counts among them, and only if it has just changed.
+func writesFile(p Info) bool {
+	const recentSeconds = 5
+	var now unix.Timeval
+	_ = unix.Gettimeofday(&now) // fails only for an invalid address
+	for fd := range maxDescriptors {
+		path := descriptorOf(p.PID, fd)
 		link, err := os.Lstat(path)
 		if err != nil || link.Mode()&0o200 == 0 {
 			continue
 		}
 		var stat unix.Statx_t
-		err = unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE|unix.STATX_NLINK, &stat)
-		if err == nil && stat.Mode&unix.S_IFMT == unix.S_IFREG && stat.Nlink > 0 { // shared memory has no name
+		err = unix.Statx(unix.AT_FDCWD, path, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE|unix.STATX_NLINK|unix.STATX_MTIME, &stat)
+		isFile := err == nil && stat.Mode&unix.S_IFMT == unix.S_IFREG && stat.Nlink > 0 // shared memory has no name
+		isGrowingOutput := fd == unix.Stdout && int64(now.Sec)-stat.Mtime.Sec <= recentSeconds
+		if isFile && (fd > unix.Stderr || isGrowingOutput) {
 			return true
 		}
 	}
 	return false
-}
-
-// stdoutOf returns the standard output of a process, if that is a regular file.
-func stdoutOf(pid int) (file stdoutFile, isFile bool) {
-	descriptor := descriptorOf(pid, unix.Stdout)
-	var stat unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, descriptor, unix.AT_STATX_DONT_SYNC, unix.STATX_TYPE|unix.STATX_SIZE, &stat)
-	if err != nil || stat.Mode&unix.S_IFMT != unix.S_IFREG {
-		return file, false
-	}
-	path, err := os.Readlink(descriptor)
-	stderr, _ := os.Readlink(descriptorOf(pid, unix.Stderr))     // empty if it is closed
-	dir, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/cwd") // empty if the process has ended
-	isOutside := !strings.HasPrefix(path, dir+"/")
-	return stdoutFile{path: path, size: int64(stat.Size), hasErrors: stderr == path, isOutside: isOutside}, err == nil
 }
 
 // isInBackground reports whether a shell seems to have started a process with &. POSIX lets such a process ignore SIGQUIT.

@@ -121,11 +121,14 @@ func (c *Client) lease(ctx context.Context, method string, need time.Duration) (
 	return l, err
 }
 
+// Output sets an output of the task. It also sends one that is not allowed, because the node must know that the task has lost it.
 func (c *Client) Output(ctx context.Context, name, value string) error {
-	if err := CheckOutput(task.KV{Name: name, Value: value}); err != nil {
-		return task.Explain(err)
+	const enoughToRefuse = task.MaxOutputBytes + len("\n") + 1 // the node would close the connection during a long body
+	body := []byte(value[:min(len(value), enoughToRefuse)])
+	_, err := c.do(ctx, http.MethodPut, "outputs/"+url.PathEscape(name), body, newRequest())
+	if refusal := CheckOutput(task.KV{Name: name, Value: value}); err != nil && refusal != nil {
+		return task.Explain(refusal) // it has the whole size
 	}
-	_, err := c.do(ctx, http.MethodPut, "outputs/"+url.PathEscape(name), []byte(value), newRequest())
 	return err
 }
 

@@ -69,12 +69,6 @@ func TestOnlyAServerWithoutConnectionsOnlyListens(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	broken := pair()
-	_ = broken[1].Close()
-	var stat syscall.Stat_t
-	_ = syscall.Fstat(int(broken[0].Fd()), &stat)
-	_, err = unixPeer(stat.Ino)
-	showsPeers := err == nil // some kernels lack the module unix_diag
 
 	for name, c := range map[string]struct {
 		sockets []*os.File
@@ -83,12 +77,10 @@ func TestOnlyAServerWithoutConnectionsOnlyListens(t *testing.T) {
 		"no socket":              {nil, false},
 		"a TCP server":           {[]*os.File{listener("tcp")}, true},
 		"a Unix server":          {[]*os.File{listener("unix")}, true},
-		"a server with a pair":   {append(pair(), listener("tcp")), showsPeers},
-		"and with half a pair":   {[]*os.File{listener("tcp"), broken[0]}, showsPeers},
+		"a server with a pair":   {append(pair(), listener("tcp")), true},
 		"a server that writes":   {[]*os.File{listener("tcp"), result}, false},
 		"a pair alone":           {pair(), false},
 		"a server with a client": {[]*os.File{listener("unix"), client("tcp")}, false},
-		"and with a Unix client": {[]*os.File{listener("tcp"), client("unix")}, false},
 		"UDP alone":              {[]*os.File{fileOf(net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}))}, false},
 	} {
 		if got := onlyListens(holder(t, c.sockets...)); got != c.want {
