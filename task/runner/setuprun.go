@@ -19,6 +19,7 @@ import (
 	"lanjobs/task/runner/setupcache"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/system/async"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/termtext"
@@ -193,7 +194,7 @@ func (s *setups) findKey(ctx context.Context, o *setupOrder) error {
 		return err
 	}
 	st := &check.Stage
-	recipe := setupcache.Recipe{Script: st.Run, Shell: st.Shell, Owner: rec.Owner, Env: r.cfg.asBeforeMove(found.Env), Files: o.files}
+	recipe := setupcache.Recipe{Script: st.Run, Shell: st.Shell, Owner: rec.Owner, Env: r.cfg.asBeforeMove(found.Env), Files: o.files, Strict: shell.IsStrict(st)}
 	if st.Workdir != "" {
 		recipe.Workdir = st.Workdir
 		if o.stage.SetupFiles == nil { // nobody has said what the script reads there
@@ -220,7 +221,7 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 	}
 	r.wg.Go(s.sweep)
 	run := &attempt{x: setupRunOf(o.attempt.x), record: &record{Assignment: o.attempt.record.Assignment, SetupKey: o.key, SetupRun: true,
-		Image: o.stage.Image, image: o.attempt.record.image}}
+		Image: o.stage.Image, image: o.attempt.record.image, StrictShell: shell.IsStrict(&o.request.Stage)}}
 	if err := r.admit(run); err != nil {
 		return "", err
 	}
@@ -328,7 +329,7 @@ func (s *setups) judge(run *attempt) error {
 	r.mu.Unlock()
 	byRuntime := r.containers.addFate(run.record, &exit)
 	run.record.applyOnOOM(&exit)
-	o := outcomeOf(&exit)
+	o := r.judgeShell(run, &exit, outcomeOf(&exit))
 	switch {
 	case exit.Reason == task.StopTimeout:
 		o.Message = "it did not end within " + duration.Format(exit.Limit)

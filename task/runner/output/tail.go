@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/text/lazy"
 )
 
 // logEnd returns the offset at which the stored output of a stream ends. It ignores output at or after the offset before.
@@ -39,6 +40,22 @@ func (f *Folder) Tail(x task.ExecutionID, n int) string {
 		return both
 	}
 	return f.streamTail(x, streamBoth, n-len(bad)) + bad
+}
+
+// FailedPipeNote is followed by a line number and "]". The strict shell prints it if a script ends at a pipeline. Tail leaves it out, because
+// it would take the place of the program's own error as the last line.
+const FailedPipeNote = "[lanjobs: the script has failed in line "
+
+var failedPipeNote = lazy.Regexp(`\` + FailedPipeNote + `(\d+)\]\n`)
+
+// FailedPipe returns the line number of the FailedPipeNote near the end of a log, or "".
+func (f *Folder) FailedPipe(x task.ExecutionID) (line string) {
+	const lines = 100 // a trap may print after the note
+	end, err := f.Read(Query{Execution: x, Tail: lines})
+	if match := failedPipeNote().FindSubmatch(end.Data); err == nil && match != nil {
+		return string(match[1])
+	}
+	return ""
 }
 
 // maxRedrawn is how many bytes are read to find the last lines of a log, which progress bar updates can make very long.
@@ -77,7 +94,7 @@ func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int) string {
 	if err != nil {
 		return ""
 	}
-	data := redrawn(p.Data)
+	data := failedPipeNote().ReplaceAll(redrawn(p.Data), nil)
 	if len(data) > n || end > maxRedrawn {
 		data = data[max(len(data)-n, 0):]
 		if i := bytes.IndexByte(data, '\n'); i >= 0 && i+1 < len(data) {

@@ -28,7 +28,7 @@ import (
 //     Then the machine variables (labels env.NAME).
 //  2. env_files: KEY=value lines of files on this machine, in the given order
 //  3. env of the job file, in the given order; ${NAME} is replaced by the value set so far
-//  4. LANJOBS=1 and LANJOBS_…, which are always set, some to ""
+//  4. LANJOBS=1 and LANJOBS_…, which are set, some to "". A strict stage lacks those of a missing item or range (strictEnviron)
 //
 // A leading ~/ in a machine variable, an env file or env stands for the home folder (shell.ExpandHome).
 //
@@ -256,8 +256,8 @@ func withFolders(path, more string) string {
 	return strings.Join(list, string(os.PathListSeparator))
 }
 
-// TaskVars returns the environment variables that tell a task about itself; `lanjobs help tasks` describes them. All of them are
-// always set, some to "". ItemVars returns the LANJOBS_ITEM variables separately.
+// TaskVars returns the environment variables that tell a task about itself; `lanjobs help tasks` describes them. It returns all
+// of them, some with the value "". ItemVars returns the LANJOBS_ITEM variables separately.
 func TaskVars(i *taskclient.TaskInfo, p files.Paths, url, secret string) []task.KV {
 	start := ""
 	end := ""

@@ -56,6 +56,9 @@ func shellOf(stage *task.StageSpec, goos string) (name string, form shellForm) {
 		name = "pwsh"
 	}
 	name = cmp.Or(shell.WrittenFor(stage), name)
+	if name == "sh" && stage.Strict {
+		return name, strictShell(stage.Run, goos)
+	}
 	return name, shells[name]
 }
 

@@ -36,6 +36,8 @@ type Recipe struct {
 	Workdir string
 	// Image is the id of the image in which the script runs, followed by image_args.
 	Image []string `json:",omitempty"`
+	// Strict says that the script runs in the strict shell. It must not get a folder in which a failure was ignored.
+	Strict bool `json:",omitempty"`
 }
 
 // Key returns the name of the folder that the recipe makes. The dates of files do not count, because a checkout changes them.
