@@ -28,12 +28,23 @@ func readingOfKey(st *task.StageSpec, text string) reading {
 	if text != st.Run {
 		name = "setup"
 	}
+	if runsStrictly(st, text) {
+		return reading{name: name, pipefail: true}
+	}
 	_, hasFirstLine := shell.Shebang(text)
 	choosesItself := hasFirstLine && st.Shell != "sh"
 	if choosesItself || st.Run == "" { // a command has no key shell
 		advice = changeFirstLine
 	}
 	return reading{name: name, toBash: ifPlainSh(shell.LanguageOf(st, text), advice), pipefail: listed("bash zsh", st.Shell)}
+}
+
+// runsStrictly reports whether the script or the setup of a stage gets the strict shell.
+func runsStrictly(st *task.StageSpec, text string) bool {
+	if text == st.Run {
+		return shell.IsStrict(st)
+	}
+	return shell.IsStrict(new(shell.SetupOf(st)))
 }
 
 // bashUse is a text that plain sh runs, although it has words of bash.

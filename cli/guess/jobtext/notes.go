@@ -180,10 +180,11 @@ func looksBlank(r rune) bool {
 	return isOddSpace || r == '\u200b' || r == '\ufeff'
 }
 
-// joinedLines returns the text of a value that has several lines in the file, but that YAML joins into one; "" for others.
+// joinedLines returns the text of a value that has several lines in the file, but that YAML joins into one; "" for others. It looks only
+// at a value in quotes, because package jobfile refuses one without them.
 func joinedLines(script jobfile.WrittenScript) string {
 	n := script.Node
-	if n == nil || n.Kind != yaml.ScalarNode || n.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0 || strings.Contains(n.Value, "\n") {
+	if n == nil || n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) == 0 || strings.Contains(n.Value, "\n") {
 		return ""
 	}
 	line := []rune(script.FirstLine)
@@ -218,7 +219,7 @@ func lostComments(variables []jobfile.WrittenVariable) []string {
 // none. It ignores commands such as echo, whose failure hardly matters.
 func unguardedPipe(st *task.StageSpec) int {
 	mayBeSh := st.Shell == "auto" || st.Shell == "sh"
-	if !mayBeSh || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
+	if !mayBeSh || shell.IsStrict(st) || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
 		return 0
 	}
 	for _, pipe := range shell.OutlineOf(st.Run).Pipes {

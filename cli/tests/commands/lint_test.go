@@ -15,7 +15,7 @@ func newLintMachine(t *testing.T) *fakeMachine {
 		b.write(name, name)
 	}
 	b.write("unsent.yaml", "name: unsent\nrun: python3 work.py\n")
-	b.write("piped.yaml", "name: piped\nrun: python3 work.py | wc\n")
+	b.write("piped.yaml", "name: piped\nrun: python3 work.py | wc\nshell: sh\n")
 	b.write("nightly.yaml", "name: nightly\nrun: python3 work.py\nfiles: [work.py]\nschedule: {every: 1d}\n")
 	return b
 }

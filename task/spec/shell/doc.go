@@ -5,7 +5,8 @@
 // a value that could change the program (check).
 //
 // For a script it tells which interpreter the script was written for (Shebang, WrittenFor), and what a script of sh does (OutlineOf).
-// Ask it instead of searching shell text with patterns, which know neither quotes nor comments.
+// Ask it instead of searching shell text with patterns, which know neither quotes nor comments. It also finds what submit refuses in a
+// script: SilentChanges and SavingTrap.
 //
 // # When something fails
 //
