@@ -40,6 +40,10 @@ func (y *story) checkRunsAlone(stage int) {
 		if y.job().Stages[other].Active() > 0 && (y.needs(stage, other) || y.needs(other, stage)) {
 			y.t.Fatalf("stage %d runs beside stage %d, and one needs the other", stage, other)
 		}
+		needsItsSuccess := y.stages[stage].Strict && y.stages[stage].When == task.WhenSuccess && y.needs(stage, other)
+		if needsItsSuccess && y.job().Stages[other].Broken {
+			y.t.Fatalf("stage %d runs although stage %d has not succeeded", stage, other)
+		}
 	}
 }
 

@@ -73,6 +73,7 @@ func (y *story) addStage() {
 	y.stages = append(y.stages, stage("s"+itoa(i), 1+y.dice.Intn(3)))
 	st := &y.stages[i]
 	st.Retry.Attempts, st.Results = 1, []string{"*"}
+	st.Strict = y.oneIn(2)
 	if !y.oneIn(3) {
 		st.Success.Count = 1
 	}

@@ -42,6 +42,7 @@
 //	jobindex.go       the ready jobs of each queue, by priority and age
 //	job.go            the record of a job
 //	stage.go          how a stage waits, opens and ends
+//	needs.go          whether the stages before a stage let it open, and on which machines
 //	shard.go          the record of a shard
 //	edit.go           jobEdit, stageEdit and shardEdit: every change of a job goes through them, and they update the indexes
 //	cleanup.go        when cleanup stages open, and what a cancel or a retry does to them

@@ -297,6 +297,24 @@ func TestBroadcastKeepsItsWholeAutomaticLease(t *testing.T) {
 	}
 }
 
+func TestAutomaticLeaseIsShortOnlyIfAnotherMachineFits(t *testing.T) {
+	st := stage("main", 1)
+	st.Strict = true
+	st.Require = []task.Requirement{{Label: "node", Op: task.OpNotEqual, Values: []string{"unfit"}}}
+	l, _, renew := autoLedger(t, st)
+	if got := renew(task.Second, Renew{}); got != task.DefaultTTL {
+		t.Errorf("the only machine gets %v", got)
+	}
+	l.ok(0, nodeAt("unfit", 1, Level))
+	if got := renew(task.Second, Renew{}); got != task.DefaultTTL {
+		t.Errorf("the only machine that fits gets %v", got)
+	}
+	l.ok(0, nodeAt("b", 1, Level))
+	if got, want := renew(task.Second, Renew{}), task.DefaultTTL-task.Second; got != want {
+		t.Errorf("beside another machine that fits, it gets %v, want the %v that are left", got, want)
+	}
+}
+
 func TestGrantsAheadAreLimitedAndGivenBackWithoutTrace(t *testing.T) {
 	s, a := New(), nodeAt("a", 1, Level)
 	a.Info.Slots = 1

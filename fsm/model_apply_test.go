@@ -13,6 +13,8 @@ import (
 func (m *model) apply(c Command) (ok bool, answer string) {
 	defer m.fireWaiting()
 	switch c := c.(type) {
+	case *RaiseLevel:
+		return true, ""
 	case *InitCluster:
 		m.cluster = true // random histories use only one cluster id
 		return true, ""
@@ -446,6 +448,9 @@ func (m *model) retry(c *RetryJob) bool {
 			return false
 		}
 		when := j.spec.Stages[i].When
+		if when == task.WhenSuccess && j.spec.Stages[i].Strict {
+			up = j.followsBroken(i)
+		}
 		works := slices.ContainsFunc(st.shards, func(sh *mShard) bool { return sh.state == "assigned" || sh.state == "running" })
 		if cl, _ := j.class(i); whole[i] && cl == "open" && (!remake || works) || !whole[i] && len(some[i]) > 0 && (when == task.WhenSuccess && up || when == task.WhenFailure && !up) {
 			return false
@@ -590,7 +595,9 @@ func (m *model) renew(c *Renew) (bool, string) {
 		}
 		st := &m.jobs[ref.Job].spec.Stages[ref.Stage]
 		ttls[i] = st.Lease.TTL
-		if st.Lease.Auto && !st.Broadcast && !slices.Contains(c.Full, t) {
+		others := slices.DeleteFunc(m.members(st), func(id task.NodeID) bool { return id == c.Node })
+		cannotMove := st.Broadcast || st.Strict && len(others) == 0
+		if st.Lease.Auto && !cannotMove && !slices.Contains(c.Full, t) {
 			ttls[i] = min(st.Lease.TTL, max(st.Lease.TTL/10, m.clock.Sub(sh.safe), sh.due.Sub(m.clock)))
 		}
 		if c.Most > 0 && c.Most < ttls[i] {

@@ -78,6 +78,9 @@ func (m *model) open(id task.JobID, i int) {
 			if j.orderly && j.schedule != "" && !j.closes(i) {
 				st.pins = slices.DeleteFunc(st.pins, func(node task.NodeID) bool { return j.missedNeed(i, node) })
 			}
+			if spec.Strict && spec.When == task.WhenSuccess {
+				st.pins = slices.DeleteFunc(st.pins, func(node task.NodeID) bool { return m.isUnprepared(j, i, node) })
+			}
 		} else if st.items, st.none = m.lines(id, spec); st.none == "" && len(st.items) == 0 {
 			st.none = "good"
 		}
@@ -96,6 +99,21 @@ func (m *model) open(id task.JobID, i int) {
 			defer j.failFast(i)
 		}
 	}
+}
+
+// isUnprepared reports whether a broadcast that a stage needs, directly or not, was meant for a machine and has not succeeded there.
+func (m *model) isUnprepared(j *mJob, i int, node task.NodeID) bool {
+	for _, name := range j.spec.Stages[i].Needs {
+		need := j.spec.Stage(name)
+		st := &j.stages[need]
+		k := slices.Index(st.pins, node)
+		hasFailed := k >= 0 && st.shards[k].state != "done"
+		cameLate := k < 0 && len(st.pins) > 0 && slices.Contains(m.members(&j.spec.Stages[need]), node)
+		if hasFailed || cameLate || m.isUnprepared(j, need, node) {
+			return true
+		}
+	}
+	return false
 }
 
 // missedNeed reports whether a broadcast that a stage needs, directly or not, has ended without waiting for a machine.

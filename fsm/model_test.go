@@ -198,12 +198,23 @@ func (j *mJob) class(i int) (class string, broken bool) {
 		up = up || b
 	}
 	switch {
-	case spec.When == task.WhenSuccess && up:
+	case spec.When == task.WhenSuccess && (up || spec.Strict && j.followsBroken(i)):
 		return "skipped", true
 	case spec.When == task.WhenFailure && !up:
 		return "skipped", false
 	}
 	return "open", false
+}
+
+// followsBroken reports whether a stage needs one that has failed or was cancelled, directly or not.
+func (j *mJob) followsBroken(i int) bool {
+	for _, need := range j.spec.Stages[i].Needs {
+		_, broken := j.class(j.spec.Stage(need))
+		if broken || j.followsBroken(j.spec.Stage(need)) {
+			return true
+		}
+	}
+	return false
 }
 
 // followsUnfinished reports whether a stage needs an unfinished one, directly or not.

@@ -163,6 +163,10 @@ func (w *world) register() Command {
 }
 
 func (w *world) submit() Command {
+	isStated := w.s.Nodes.stated > 0 // strict stages need that
+	if w.upgraded && !isStated && w.jobs > 0 {
+		return &RaiseLevel{Level: Level}
+	}
 	id := w.jobs
 	if w.one(20) {
 		id = max(id-1, 0)
@@ -185,6 +189,7 @@ func (w *world) submit() Command {
 			}
 		}
 		st.When = pick(w, task.WhenSuccess, task.WhenSuccess, task.WhenSuccess, task.WhenFailure, task.WhenAlways)
+		st.Strict = isStated && spec.Priority > 0
 		st.Parallelism = w.Intn(3)
 		st.Lease = task.DefaultLease(pick[task.Millis](w, 2, 10, 60) * task.Second)
 		if w.upgraded && w.one(2) {
