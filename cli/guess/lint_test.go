@@ -105,7 +105,6 @@ func following(t *testing.T, text, notes string) string {
 const (
 	videos    = "shards: {files: ['*.mp4']}\n"
 	twoStages = "stages:\n- {name: prepare, run: seq 3 > data.csv, results: [data.csv]}\n"
-	backup    = "workdir: /srv\nstages:\n- {name: stop, run: a}\n- {name: copy, run: b}\n- {name: start, when: always, run: c}\n"
 )
 
 func TestFollowingANoteEndsIt(t *testing.T) {
@@ -121,8 +120,6 @@ func TestFollowingANoteEndsIt(t *testing.T) {
 		{twoStages + "- {name: count, run: wc data.csv, files: [.]}", "files: [{from: prepare}]"},
 		{twoStages + "- {name: b, run: seq 3 > n, results: [n]}\n- {name: c, run: cat data.csv n | wc, files: [{from: b}]}", "{from: prepare}"},
 		{"stages:\n- {name: a, run: seq 3 > n}\n- {name: b, run: cat n | wc}", "in a to  results: [n]"},
-		{backup + "- {name: upload, run: d}", "needs: [copy, start]"},
-		{backup + "- {name: tell, when: failure, run: d}\n- {name: upload, run: e}", "needs: [copy, tell]"},
 
 		{"run: python3 report.py\nfiles: [report.py]", "setup_files: [requirements.txt]"},
 		{"run: black --version", "setup: python3 -m venv"},
@@ -189,9 +186,6 @@ func TestJobsThatWorkGetNoNote(t *testing.T) {
 		twoStages + "- {name: b, run: wc data.csv, files: {from: prepare}}",
 		twoStages + "- {name: b, run: wc $LANJOBS_ITEM data.csv, shards: {from: prepare}}",
 		twoStages + "- {name: b, run: seq 4 > data.csv; wc data.csv}",
-		backup + "- {name: upload, needs: [start], run: d}",
-		backup + "- {name: upload, when: success, run: d}",
-		backup + "- {name: tell, when: always, run: d}",
 	} {
 		if notes := notesOf(t, dir, job, env); notes != "" {
 			t.Errorf("%s\ngets: %s", job, notes)

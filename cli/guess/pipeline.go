@@ -11,11 +11,10 @@ import (
 // This file is for what a stage expects of the stages before it.
 
 // ancestors returns the stages that must end before this one starts, the latest first.
-func (s *stage) ancestors() []*task.StageSpec { return ancestorsOf(s.job.Spec, s.StageSpec) }
-
-func ancestorsOf(spec *task.Spec, later *task.StageSpec) (before []*task.StageSpec) {
-	needed := slices.Clone(later.Needs)
-	for i := spec.Stage(later.Name) - 1; i >= 0; i-- {
+func (s *stage) ancestors() (before []*task.StageSpec) {
+	spec := s.job.Spec
+	needed := slices.Clone(s.Needs)
+	for i := spec.Stage(s.Name) - 1; i >= 0; i-- {
 		if st := &spec.Stages[i]; slices.Contains(needed, st.Name) {
 			before = append(before, st)
 			needed = append(needed, st.Needs...)
@@ -80,35 +79,4 @@ func (f *privateFolder) writerOf(name string) *task.StageSpec {
 func unkept(name string, writer *task.StageSpec) Finding {
 	what := fmt.Sprintf("the task needs %s of the stage %s, but each stage starts in a folder of its own.", task.ShowFile(name), writer.Name)
 	return Finding{Kind: UnkeptFile, What: what, Names: []string{writer.Name, name}}
-}
-
-// afterCleanup is for a stage that follows a cleanup only by its place in the job file. It looks at the cleanup alone, which succeeds
-// after the work has failed.
-func (s *stage) afterCleanup() []Finding {
-	spec := s.job.Spec
-	at := spec.Stage(s.job.Written[s.Name].Follows)
-	if at < 0 || spec.Stages[at].When == task.WhenSuccess || len(s.Undoes) > 0 {
-		return nil
-	}
-	cleanup := &spec.Stages[at]
-	work := workBefore(spec, cleanup)
-	if len(work) == 0 {
-		return nil
-	}
-	what := fmt.Sprintf("it waits only for the cleanup %s, so it also runs after %s has failed. To prevent that, write  needs: [%s]",
-		cleanup.Name, strings.Join(work, " or "), strings.Join(append(work, cleanup.Name), ", "))
-	return []Finding{{What: what}}
-}
-
-// workBefore returns the nearest stages before a cleanup that are no cleanups themselves.
-func workBefore(spec *task.Spec, cleanup *task.StageSpec) (work []string) {
-	needed := slices.Clone(cleanup.Needs)
-	for i := 0; i < len(needed); i++ {
-		if st := &spec.Stages[spec.Stage(needed[i])]; st.When == task.WhenSuccess {
-			work = append(work, st.Name)
-		} else {
-			needed = appendNew(needed, st.Needs...)
-		}
-	}
-	return work
 }

@@ -60,28 +60,6 @@ func TestOtherEditsOfAScheduleOnAnAbsentMachineWork(t *testing.T) {
 	}
 }
 
-func TestAToleratedFailureBeforeABroadcastGetsANote(t *testing.T) {
-	const strict = "name: archive\nschedule: {every: 1d}\nstages:\n- {name: save, broadcast: true, run: a}\n- {name: clear, broadcast: true, run: b}\n"
-	b := newEditMachine(t, "", `-- wc`)
-	b.write("strict.yaml", strict)
-	b.write("tolerant.yaml", strings.Replace(strict, "run: a", "success: {at_least: 1}, run: a", 1))
-	for _, c := range []struct {
-		line    string
-		hasNote bool
-	}{
-		{"submit -n tolerant.yaml", true},
-		{"submit -n -q tolerant.yaml", false},
-		{"submit strict.yaml", false},
-		{"schedule edit archive --file tolerant.yaml", true},
-		{"schedule edit archive --schedule 2h", false},
-	} {
-		b.expect(exit.Done, strings.Fields(c.line)...)
-		if strings.Contains(b.err.String(), "note: stage clear") != c.hasNote {
-			t.Errorf("%s says: %s", c.line, b.err)
-		}
-	}
-}
-
 func TestNewTimesInAnotherZoneGetANote(t *testing.T) {
 	t.Setenv("TZ", "Asia/Tokyo")
 	b := newEditMachine(t, "", `-- wc`)

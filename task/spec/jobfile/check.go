@@ -26,6 +26,7 @@ func (c checker) check(spec *task.Spec, f *file) {
 		c.refuseResultsAtOriginals(spec, f)
 		c.refuseClashes(spec, f)
 		c.refuseProgramText(spec, f)
+		c.refuseFailureBehindCleanup(spec, f)
 	}
 }
 
