@@ -37,6 +37,7 @@ func (v *View) addWarnings(out *apitype.JobView, j *fsm.Job) {
 	if text := why.FailedAfterResume(j); text != "" {
 		out.Warnings = append(out.Warnings, text)
 	}
+	out.Warnings = append(out.Warnings, v.Why().HeldBack(j)...)
 }
 
 // shownWarnings returns the warnings of a job, with at most one about dropped files: that of the first stage that does not mean to drop them.

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"lanjobs/node/leader/plan"
 	"lanjobs/node/leader/plan/plantest"
 	"lanjobs/task"
+	"lanjobs/task/spec/jobfile"
 )
 
 var (
@@ -33,16 +35,21 @@ type listBoard struct {
 const listShards = 60
 
 func newListBoard(t *testing.T, outcome func(task.NodeID, int) task.Outcome, ids ...string) *listBoard {
+	b := newIdleListBoard(t, outcome, ids...)
+	st := task.StageSpec{Name: "main", Shards: listShards, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}
+	st.Retry.Attempts, st.Retry.ExitCodes = 1, task.ExitCodes{{From: task.NotFound, To: task.NotFound, Means: task.ExitMissing}}
+	b.submit("j", st, 50)
+	return b
+}
+
+// newIdleListBoard leaves it to the test to submit job j.
+func newIdleListBoard(t *testing.T, outcome func(task.NodeID, int) task.Outcome, ids ...string) *listBoard {
 	nodes := task.Map(ids, func(id string) task.NodeInfo {
 		n := plantest.Node(id)
 		n.Level, n.MemoryMB = fsm.Level, memoryMB[id]
 		return n
 	})
-	b := &listBoard{board: newBoard(t, nodes...), memory: plan.NewMemory(), lacks: plan.Lacks{}, slots: 4, outcome: outcome, ran: map[task.NodeID][]int{}}
-	st := task.StageSpec{Name: "main", Shards: listShards, When: task.WhenSuccess, Run: "x", Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}
-	st.Retry.Attempts, st.Retry.ExitCodes = 1, task.ExitCodes{{From: task.NotFound, To: task.NotFound, Means: task.ExitMissing}}
-	b.submit("j", st, 50)
-	return b
+	return &listBoard{board: newBoard(t, nodes...), memory: plan.NewMemory(), lacks: plan.Lacks{}, slots: 4, outcome: outcome, ran: map[task.NodeID][]int{}}
 }
 
 func (b *listBoard) view() *plan.View {
@@ -311,6 +318,35 @@ func TestListOutlastsARestartOfItsFileServer(t *testing.T) {
 		b.peakMB = func(int) int { return 0 }
 		if failed, succeeded := b.run(7 * time.Minute); b.s.Jobs.Get("j").State != want {
 			t.Errorf("outage of %s: %d succeeded, %v failed", outage, succeeded, failed)
+		}
+	}
+}
+
+func TestAMissingWorkdirDoesNotUseTheOneAttemptOfAWorkdir(t *testing.T) {
+	for _, c := range []struct {
+		keys                  string
+		lacking               []task.NodeID
+		someFail, someSucceed bool
+	}{
+		{lacking: []task.NodeID{"a"}, someSucceed: true},
+		{lacking: []task.NodeID{"a", "b"}, someFail: true},
+		{keys: "retry: {attempts: 1}", lacking: []task.NodeID{"a"}, someFail: true, someSucceed: true},
+	} {
+		b := newIdleListBoard(t, func(node task.NodeID, _ int) task.Outcome {
+			if slices.Contains(c.lacking, node) {
+				return task.Outcome{End: task.EndStartFailed, ExitCode: 126}
+			}
+			return worked
+		}, "a", "b")
+		spec, diags := jobfile.Load("job.yaml", fmt.Appendf(nil, "name: j\nworkdir: /srv\nshards: %d\nrun: x\n%s", listShards, c.keys), jobfile.Options{})
+		data, err := json.Marshal(spec)
+		if spec == nil || err != nil {
+			t.Fatal(diags, err)
+		}
+		b.apply(&fsm.SubmitJob{RequestID: "j", Job: "j", Spec: data, Digest: []byte("j")})
+		failed, succeeded := b.run(2 * time.Minute)
+		if len(failed) > 0 != c.someFail || succeeded > 0 != c.someSucceed || len(failed)+succeeded != listShards {
+			t.Errorf("%+v: %d shards have failed, and %d have succeeded", c, len(failed), succeeded)
 		}
 	}
 }

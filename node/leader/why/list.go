@@ -77,6 +77,7 @@ func (e *Explainer) Job(j *fsm.Job, chosen func(stage, shard int) bool) []apityp
 	for i := range j.Stages {
 		stage := e.Stage(j, i)
 		stage.list(l, chosen)
+		stage.listHeldBack(l)
 		stage.listRivals(l, chosen)
 		stage.listSetups(l)
 		stage.listLostWork(l, chosen)

@@ -98,8 +98,8 @@ func (s *Stage) listRivals(l *list, chosen func(stage, shard int) bool) {
 		s.listHolders(l, a)
 	}
 	fix := s.fixForRivals(all)
-	if waitsForMachine && s.listWaiters(l, a) {
-		fix = "" // a priority frees no slot
+	if s.listQueueWaiters(l, a) || waitsForMachine && s.listWaiters(l, a) {
+		fix = "" // a priority ends no running task
 	}
 	further := 0
 	for i, r := range all {

@@ -24,12 +24,7 @@ func TestTasksThatMayWaitForTheirOwnJobsAreNamed(t *testing.T) {
 		{"the other steps of one build", attached, attached, false},
 	} {
 		cl := newCluster(t, stage(nil))
-		cl.do(&fsm.CancelJob{Job: "j"})
-		for id := range cl.nodes {
-			info := machineInfo(string(id))
-			info.Level = fsm.Level
-			cl.do(&fsm.RegisterNode{Info: info, Incarnation: 1})
-		}
+		cl.upgrade()
 		cl.submit("step", stage(c.step))
 		heads := stage(c.heads)
 		heads.Shards = 13
@@ -47,6 +42,45 @@ func TestTasksThatMayWaitForTheirOwnJobsAreNamed(t *testing.T) {
 		advisesPriority := strings.Contains(said, "lanjobs priority")
 		if isNamed != c.isNamed || advisesPriority == c.isNamed {
 			t.Errorf("%s: want resources.slot=false in place of a priority: %v; got:\n%s", c.name, c.isNamed, said)
+		}
+	}
+}
+
+// The job "head" has one task, which runs on the only machine that fits and fills the queue. The job "step" is submitted meanwhile.
+func TestAHolderOfTheQueueThatMayWaitForItsOwnJobIsNamed(t *testing.T) {
+	const submits = "lanjobs submit --wait step.yaml"
+	onA := func(script string) task.StageSpec {
+		return stage(func(s *task.StageSpec) {
+			s.Shards = 1
+			s.Run = script
+			s.Require = []task.Requirement{{Label: "node", Op: task.OpEqual, Values: []string{"a"}}}
+		})
+	}
+	for _, c := range []struct {
+		name    string
+		limit   fsm.SetQueue
+		script  string
+		isNamed bool
+	}{
+		{"a lock of the cluster", fsm.SetQueue{Max: new(1)}, submits, true},
+		{"a lock of each machine", fsm.SetQueue{PerMachine: new(1)}, submits, true},
+		{"other work", fsm.SetQueue{Max: new(1)}, "./backup", false},
+		{"a queue with room", fsm.SetQueue{Max: new(2)}, submits, false},
+	} {
+		cl := newCluster(t, stage(nil))
+		cl.upgrade()
+		c.limit.Name = task.DefaultQueue
+		cl.do(&c.limit)
+		cl.submit("head", onA(c.script))
+		cl.grant("head", "a", 0)
+		cl.submit("step", onA("x"))
+		e := New(&plan.View{State: cl.state, Now: cl.state.Clock, Self: "leader", Nodes: cl.nodes}, members{})
+		var said string
+		for _, w := range e.Job(cl.state.Jobs.Get("step"), func(int, int) bool { return true }) {
+			said += w.Why + " [" + w.Fix + "]\n"
+		}
+		if strings.Contains(said, "held by head") != c.isNamed {
+			t.Errorf("%s: want the holder named: %v; got:\n%s", c.name, c.isNamed, said)
 		}
 	}
 }
