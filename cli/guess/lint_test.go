@@ -111,15 +111,15 @@ func TestFollowingANoteEndsIt(t *testing.T) {
 	dir := newProject(t)
 	env := map[string]string{"VIRTUAL_ENV": filepath.Join(dir, "venv")}
 	for _, c := range []struct{ job, advice string }{
-		{"run: sort < 'a b.txt' | wc", `files: ["a b.txt"]`},
-		{"run: python3 prepare.py in.txt | wc\nfiles: [prepare.py]", "files: [in.txt]"},
-		{"run: cat frames/* | wc", `files: ["frames/*/**"]`},
+		{"run: sort < 'a b.txt' | wc\nshell: sh", `files: ["a b.txt"]`},
+		{"run: python3 prepare.py in.txt | wc\nshell: sh\nfiles: [prepare.py]", "files: [in.txt]"},
+		{"run: cat frames/* | wc\nshell: sh", `files: ["frames/*/**"]`},
 		{"command: [nice, python3, -u, ./prepare.py]\nschedule: {every: 1d}", "files: [prepare.py]"},
 		{"run: tar czf out.tgz docs\nschedule: {every: 1d}", "[node=nas]"},
 
 		{twoStages + "- {name: count, run: wc data.csv, files: [.]}", "files: [{from: prepare}]"},
-		{twoStages + "- {name: b, run: seq 3 > n, results: [n]}\n- {name: c, run: cat data.csv n | wc, files: [{from: b}]}", "{from: prepare}"},
-		{"stages:\n- {name: a, run: seq 3 > n}\n- {name: b, run: cat n | wc}", "in a to  results: [n]"},
+		{twoStages + "- {name: b, run: seq 3 > n, results: [n]}\n- {name: c, run: cat data.csv n | wc, shell: sh, files: [{from: b}]}", "{from: prepare}"},
+		{"stages:\n- {name: a, run: seq 3 > n}\n- {name: b, run: cat n | wc, shell: sh}", "in a to  results: [n]"},
 
 		{"run: python3 report.py\nfiles: [report.py]", "setup_files: [requirements.txt]"},
 		{"run: black --version", "setup: python3 -m venv"},
