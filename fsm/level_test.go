@@ -185,3 +185,16 @@ func TestAbsoluteLinkNeedsItsLevel(t *testing.T) {
 		t.Errorf("the command needs level %d, and the state level %d", command, state)
 	}
 }
+
+// A job can come between the registration of the last upgraded member and RaiseLevel.
+func TestStrictJobStatesItsLevel(t *testing.T) {
+	spec := task.Spec{Name: "strict", Stages: []task.StageSpec{stage("main", 1)}}
+	spec.Stages[0].Strict = true
+	data, _ := json.Marshal(spec)
+	submit := NewSubmitJob(&spec, data, []byte("strict"))
+	submit.Job = "jstrict"
+	s := stateWith(t, nodeAt("new", 1, Level), &submit)
+	if s.Nodes.stated != task.StrictDefaults.Level {
+		t.Errorf("got the stated level %d, want %d as in a restored snapshot", s.Nodes.stated, task.StrictDefaults.Level)
+	}
+}

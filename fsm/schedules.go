@@ -161,7 +161,7 @@ func (c *SubmitJob) applySchedule(s *State, spec *Spec) Result {
 	if found && s.Schedules.list[i].Spec == spec {
 		return Result{Schedule: spec.Name, Existed: true}
 	}
-	s.specs.use(spec)
+	s.useSpec(spec)
 	q.users++
 	by := clipText(c.By)
 	if !found {

@@ -44,7 +44,7 @@ func loadJob(t *testing.T, dir, text string, env map[string]string) *Job {
 		t.Fatalf("%s:\n%s", text, jobfile.Render("job.yaml", diags))
 	}
 	loaded.Spec.Dir = dir
-	return &Job{Spec: loaded.Spec, Written: loaded.Written, Getenv: func(name string) string { return env[name] },
+	return &Job{Spec: loaded.Spec, FromFile: true, Getenv: func(name string) string { return env[name] },
 		Cluster: func() Cluster { return Cluster{Exists: true, Self: "nas", Variables: []string{"MEDIA"}} }}
 }
 

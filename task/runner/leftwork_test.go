@@ -195,3 +195,18 @@ func TestARestartedNodeKnowsOfKilledWork(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 }
+
+func TestASetupThatLeavesWorkFails(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	for isStrict, want := range map[bool]task.End{true: task.EndSetupFailed, false: task.EndExited} {
+		b := newSetupRunner(t)
+		_, e := b.run(b.job(`(sleep 600; :) &`, "true", func(s *task.StageSpec) {
+			s.Strict = isStrict
+			s.Lease.StopGrace = 0
+		}))
+		if o := e.Outcome; o.End != want || isStrict != strings.Contains(o.Message, "end the script with wait") {
+			t.Errorf("strict: %v: %+v", isStrict, o)
+		}
+	}
+}

@@ -158,6 +158,13 @@ func TestShellCannotSaveAKilledStep(t *testing.T) {
 	}
 }
 
+func TestTrapSavesAtStop(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	p := newPlace(t)
+	stopCase{}.check(t, p, p.spec(`trap '"$TASK" task save-at-stop 1; exit' TERM; `+killedStep), self(t))
+}
+
 func containerRefusesCheckpoints(t *testing.T, _ *podmantest.Podman) {
 	p := newPlaceToMount(t)
 	stopCase{isRefused: true}.check(t, p, p.contained(goesOn), "lanjobs")

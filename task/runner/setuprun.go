@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -307,6 +308,7 @@ func (s *setups) start(ctx context.Context, o *setupOrder, run *attempt) error {
 	launch.Timeout = o.stage.SetupLimit()
 	launch.StallTimeout = 0
 	launch.HasReader = false
+	launch.ExitCodes = nil // they are for the task
 	if err := r.containers.start(ctx, run.record, o.stage, found, launch); err != nil {
 		return err
 	}
@@ -339,6 +341,8 @@ func (s *setups) judge(run *attempt) error {
 		return &workspace.Ended{Outcome: o}
 	case byRuntime:
 		o = blameRuntime(run.record, o)
+	case o.End == task.EndExited && exit.CutWork != "":
+		o.Message = explainCutWork(runtime.GOOS, exit.CutWork)
 	case o.End == task.EndExited && o.ExitCode == 0:
 		return nil
 	default:

@@ -17,7 +17,7 @@ func (l *Loader) LintNotes(ctx context.Context, f *File, job jobfile.Job, kinds 
 	if f.IsRecipe || getenv(origin.ArgumentsVar) != "" {
 		return nil
 	}
-	checked := &guess.Job{Spec: job.Spec, Written: job.Written, MakesSchedule: l.Repeated, Getenv: getenv,
+	checked := &guess.Job{Spec: job.Spec, FromFile: true, MakesSchedule: l.Repeated, Getenv: getenv,
 		Cluster: sync.OnceValue(func() guess.Cluster { return l.cluster(ctx) })}
 	return checked.Notes(slices.DeleteFunc(checked.Findings(), func(f guess.Finding) bool { return kinds != nil && !slices.Contains(kinds, f.Kind) }))
 }

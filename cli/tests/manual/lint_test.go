@@ -43,7 +43,7 @@ func TestJobFilesOfTheManualHaveNoFinding(t *testing.T) {
 			if dir == home {
 				leaveResults(t, job)
 			}
-			j := &guess.Job{Spec: job.Spec, Written: job.Written, Getenv: func(name string) string { return env[name] },
+			j := &guess.Job{Spec: job.Spec, FromFile: true, Getenv: func(name string) string { return env[name] },
 				Cluster: func() guess.Cluster { return guess.Cluster{Exists: true} }}
 			for _, note := range j.Notes(j.Findings()) {
 				t.Errorf("%s: %s", place, note)

@@ -33,7 +33,7 @@ func (e *Endpoint) putCheckpoint(req *http.Request, data []byte) (any, error) {
 	e.hasSaved.Store(true)
 	var reply taskclient.CheckpointReply
 	err := e.excusing(e.SignOfLife, func() (err error) {
-		reply, err = e.SaveCheckpoint(req.Context(), data)
+		reply, err = e.SaveCheckpoint(req.Context(), taskclient.CheckpointRequest{Text: data, AtStop: req.URL.Query().Get("at_stop") == "1"})
 		return err
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ type Config struct {
 	SaveResults func(ctx context.Context, names []string) error
 	Fetched     func(names []string) // called with the files that lanjobs get has written into the task's directory
 	// SaveCheckpoint stores a checkpoint with all that belongs to it.
-	SaveCheckpoint func(ctx context.Context, text []byte) (taskclient.CheckpointReply, error)
+	SaveCheckpoint func(context.Context, taskclient.CheckpointRequest) (taskclient.CheckpointReply, error)
 	// Next passes the task's next item to answer, unless none is left. ItemBegins restarts the task's time limits.
 	Next       func(ctx context.Context, request task.RequestID, answer func(item string) error) error
 	ItemBegins func()

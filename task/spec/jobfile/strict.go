@@ -45,7 +45,8 @@ func asksForRetries(s *scope, st *task.StageSpec) bool {
 func mayMoveEarly(s *scope, st *task.StageSpec) bool {
 	hasSeveralTasks := st.Shards > 1 || st.ShardsFrom != ""
 	mayRepeat := st.Workdir == "" && !st.StartsOnce()
-	return hasSeveralTasks && mayRepeat && !s.hasAny("lease.ttl", "lease.heartbeat", "lease.max_renew_failures", "stop_grace")
+	outlastsSleep := st.OnSleep != "" // it goes on after a sleep only while its lease lasts
+	return hasSeveralTasks && mayRepeat && !outlastsSleep && !s.hasAny("lease.ttl", "lease.heartbeat", "lease.max_renew_failures", "stop_grace")
 }
 
 // hasAny reports whether a stage has or inherits one of the keys.

@@ -28,6 +28,7 @@ func TestStrictDefaults(t *testing.T) {
 		"broadcast: true":                     {3, false, true},
 		"shards: 2\nworkdir: /w":              {1, false, false},
 		"shards: 2\non_stop: fail":            {1, false, true},
+		"shards: 2\non_sleep: keep":           {3, false, true},
 		"shards: 2\nstop_grace: 30s":          {3, false, true},
 		"shards: 2\nlease: {ttl: 5m}":         {3, false, true},
 		"shards: 2\nlease: {heartbeat: 5s}":   {3, false, true},

@@ -12,23 +12,6 @@ import (
 
 // This file is for advice that says what to write in a job file.
 
-// WrittenStage is what a job file says about a stage, and its spec no longer shows.
-type WrittenStage struct {
-	Follows string // the stage before it, if it has neither needs nor when
-}
-
-func writtenStages(f *file) map[string]WrittenStage {
-	stages, before := map[string]WrittenStage{}, ""
-	for _, s := range f.stages {
-		var w WrittenStage
-		if !s.given("needs") && !s.given("when") {
-			w.Follows = before
-		}
-		stages[s.name], before = w, s.name
-	}
-	return stages
-}
-
 // AsValue returns a text as the value of a key, in quotes if YAML would read it in another way.
 func AsValue(text string) string {
 	var read map[string]any
