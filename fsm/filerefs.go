@@ -14,7 +14,7 @@ type FileUse uint8
 // The values of FileUse.
 const (
 	UseOver      FileUse = iota + 1 // a result that nobody needs any more
-	UseDelivered                    // kept while there is space: a delivered result, one from before a retry, an earlier checkpoint, or a cancelled job's checkpoint
+	UseDelivered                    // kept while there is space: a delivered result, one from before a retry, an earlier or cancelled checkpoint, or a written file
 	UseUnfetched                    // a result that the user has not fetched yet
 	UseWork                         // a task, a schedule or an upgrade needs the file
 )
@@ -55,6 +55,7 @@ func (s *State) EachUse(f func(task.Sum, FileUse, task.JobID)) {
 			}
 		}
 		j.eachPreviousFile(func(sum task.Sum) { f(sum, j.useOfPrevious(), j.ID) })
+		j.eachWrittenSum(func(sum task.Sum) { f(sum, UseDelivered, j.ID) })
 	}
 }
 

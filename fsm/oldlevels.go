@@ -148,6 +148,9 @@ func (s *State) levelOfContent() int {
 		if len(j.Previous) > 0 {
 			level = max(level, task.PreviousResults.Level)
 		}
+		if level < task.StrictDefaults.Level && j.hasShard((*Shard).storesWritten) {
+			level = task.StrictDefaults.Level
+		}
 		if j.Edits.Count > 0 {
 			level = max(level, task.RecordedEdits.Level)
 		}
@@ -652,6 +655,9 @@ func (c *Cursor) Needs() task.Feature {
 
 // Needs returns the newest feature that the command's fields use.
 func (c *PutResults) Needs() task.Feature {
+	if c.Written {
+		return task.StrictDefaults
+	}
 	if c.Untouched {
 		return task.UntouchedInputs
 	}

@@ -253,6 +253,7 @@ func (j *Job) eachFile(f func(task.Sum)) {
 		f(file.Sum)
 	}
 	j.eachPreviousFile(f)
+	j.eachWrittenSum(f)
 	for i := range j.Stages {
 		for k := 0; j.Spec.Stages[i].StoresFiles() && k < j.Stages[i].Len(); k++ {
 			x := j.Stages[i].At(k).extra()

@@ -47,6 +47,8 @@ const (
 	WarnWithheld WarningKind = "withheld" // a partial stage has withheld an input that it may only have passed on; level 12
 
 	WarnReported WarningKind = "reported" // one of task.Report.Warnings, which is how to add a warning; level 13
+
+	WarnNotKept WarningKind = "not-kept" // see task.WrittenNotKept; level 16
 )
 
 // warn adds a warning to the stage, unless the stage already has one of that kind.
@@ -173,7 +175,7 @@ func (j *Job) mayHaveWorkedSinceBoot(preparation, cleanup int, node int32) bool 
 
 // Warnings that workers report.
 //
-// The ledger stores task.Report.Warnings without interpreting them, except for the kind task.Survivors.
+// The ledger stores task.Report.Warnings without interpreting them, except for the kinds task.Survivors and task.WrittenNotKept.
 
 // These bound the reported warnings of a stage, because warnings do not count toward the weight of a job. No release has as many kinds, or so
 // long a kind.
@@ -188,6 +190,10 @@ func (e shardEdit) noteReported(warnings []task.Warning) {
 	for _, w := range warnings {
 		if w.Kind == task.Survivors && e.s.Nodes.allHave(task.NamedSurvivors) {
 			e.noteSurvivors(w.Name)
+			continue
+		}
+		if w.Kind == task.WrittenNotKept {
+			e.warn(Warning{Kind: WarnNotKept, Node: e.node().Info.ID, Name: clip.Bytes(w.Name, maxReportedName)})
 			continue
 		}
 		if e.j.countReported(e.i) >= maxReportedKinds {

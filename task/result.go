@@ -91,6 +91,8 @@ const (
 	OmitSpecial    OmitReason = "special"     // a pipe, socket or device
 	OmitBraces     OmitReason = "braces"      // it matches a list in braces, but other files have those braces in their names
 
+	OmitFetched OmitReason = "fetched" // a folder such as failed, which lanjobs get has made; it occurs only among inputs
+
 	OmitClosed OmitReason = "closed" // a folder of the user's that cannot be read; it occurs only in a glob.Search
 
 	// These occur only for a folder among the optional results.
@@ -116,6 +118,7 @@ var omitTexts = map[OmitReason]string{
 	OmitLoop:       "link to a folder that contains it",
 	OmitUnreadable: "cannot be opened",
 	OmitClosed:     "cannot be read",
+	OmitFetched:    "** skips what lanjobs get has put there; to send it, begin a pattern with that folder",
 	OmitSpecial:    "not a regular file",
 	OmitBraces:     "a name has the braces of the pattern, so they are no list; add a pattern without them",
 

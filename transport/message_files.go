@@ -58,6 +58,7 @@ type ResultsRequest struct {
 	Reports bool `codec:",omitempty"`
 
 	Untouched bool `codec:",omitempty"`
+	Written   bool `codec:",omitempty"`
 }
 
 // WantsFilesRequest asks whether the files of a cancelled attempt are to be kept. The leader must have accepted its report.

@@ -10,23 +10,28 @@ import (
 	"lanjobs/task/runner/workspace"
 )
 
-// This file finds what a successful task has made in vain (task.Dropped).
+// This file notes the files that a task is given, and finds what a successful task has made in vain (task.Dropped).
 
 // mayDropFiles reports whether a stage works in a private folder, and returns neither files nor an output that is read as data. The folder
-// of a stage with leave_running is there for its programs.
+// of a stage with leave_running is there for its programs. A strict stage drops files only if its job says so.
 func mayDropFiles(spec *task.Spec, stage *task.StageSpec) bool {
 	returnsData := stage.KeepsFiles() || stage.HasBlocks() || spec.Reader == task.ReaderInOrder
 	hasPrivateFolder := stage.Workdir == "" && !spec.IsExec()
-	return hasPrivateFolder && !returnsData && !stage.LeaveRunning
+	return hasPrivateFolder && !returnsData && !stage.LeaveRunning && !stage.Strict
 }
 
-// maxStoredInventory is how many given files a record may list. With more, a node that has restarted cannot look for dropped files.
+// maxStoredInventory is how many given files a record may list. With more, a node that has restarted cannot tell them from written ones.
 const maxStoredInventory = 20
 
 // takeInventory notes the files with which a task starts. It reads the folder only if the job has put something there.
 func (r *record) takeInventory(hasSmallFiles bool) {
-	if !r.mayDropFiles {
+	hasResults := r.Workspace != nil && len(r.Workspace.Results) > 0
+	mayRefuseCheckpoint := r.NamesNoFiles && !hasResults
+	if !r.mayDropFiles && !r.KeepsWritten && !mayRefuseCheckpoint {
 		return
+	}
+	if r.KeepsWritten {
+		r.Boot = bootID()
 	}
 	r.inventory = &workspace.Inventory{}
 	if hasSmallFiles || r.Workspace != nil {
@@ -41,7 +46,7 @@ func (r *record) takeInventory(hasSmallFiles bool) {
 	}
 }
 
-// givenFiles returns nil if nobody looks for the files that the task drops.
+// givenFiles returns nil if nobody looks for the files that the task writes.
 func (r *record) givenFiles() *workspace.Inventory { return cmp.Or(r.inventory, r.StoredInventory) }
 
 // hasManyGivenFiles reports whether the look for dropped files may take long enough to delay other attempts.
@@ -52,14 +57,14 @@ func (r *record) folder() *workspace.Workspace {
 	if r.Workspace != nil {
 		return r.Workspace
 	}
-	return &workspace.Workspace{Dir: r.Info.Dir, Owner: r.Owner}
+	return &workspace.Workspace{Ref: r.Assignment.Ref(), Fence: r.Assignment.Fence, Dir: r.Info.Dir, Owner: r.Owner}
 }
 
 // droppedFile returns the largest file that a task has written in vain, or "". If the task has outputs, they are its result, and its files
 // are scratch. Only a file that an output names was meant to last.
 func (a *attempt) droppedFile() string {
 	given := a.record.givenFiles()
-	if given == nil {
+	if given == nil || a.record.Strict {
 		return a.record.folder().UnmergedLog()
 	}
 	written := given.Written(a.record.folder())

@@ -200,6 +200,7 @@ func jobAnswer(ctx context.Context, c *command.Call, j *apitype.JobView) screen.
 		for _, doubt := range j.Doubts {
 			a.Fact("note", screen.OneLine(doubt))
 		}
+		a.Fact("note", await.WrittenText(j))
 		a.Fact("cancelled", screen.Optional("by %s", j.CancelledBy))
 	}
 	a.Fact("reason", reasonText(c, j))

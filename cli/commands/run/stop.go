@@ -73,6 +73,7 @@ func awaitCleanups(ctx context.Context, c *command.Call, j apitype.JobView) {
 	if len(now) > 0 && now[0].ID != "" {
 		j = now[0]
 	}
+	rescueWritten(ctx, c, &j)
 	await.SayWarnings(c, &j)
 	sayCleanupFailures(ctx, c, &j)
 	sayMissingCleanups(c, &j)

@@ -67,6 +67,7 @@ func showUntilEnd(ctx context.Context, c *command.Call, ids []task.JobID, from c
 		return nil, Stopped(ctx, c, Unfinished(ids, jobs), err)
 	}
 	for i := range jobs {
+		SayWritten(c, &jobs[i])
 		SayWarnings(c, &jobs[i])
 	}
 	return jobs, Outcome(ctx, c, jobs, true)

@@ -36,6 +36,7 @@ const (
 	FetchLastGood  StepKind = "To fetch its results"
 	FetchSaved     StepKind = "To fetch the last checkpoint"
 	FetchPrevious  StepKind = "To fetch the earlier results"
+	FetchWritten   StepKind = "To fetch the files"
 	FetchStage     StepKind = "To fetch the last stage that has some"
 	OtherTable     StepKind = "For another stage"
 )

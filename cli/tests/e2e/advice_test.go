@@ -113,6 +113,7 @@ func adviceScenes() []adviceScene {
 		{kind: report.FetchRest, setup: twoInputs + eachInput + `--detach -- ` + gatedCopy + ` > id`, line: `lanjobs get $(cat id) --into new`,
 			between: openGate, goal: `cmp in/a.txt new/out/a.txt`},
 		{kind: report.FetchFailed, line: `lanjobs run -v --results half -- sh -c 'echo some > half; exit 1'`, goal: `grep -q some failed/main/0/half`},
+		{kind: report.FetchWritten, line: `lanjobs run --workdir= -- sh -c 'echo trained > model'`, goal: `grep -q trained written/main/0/model`},
 		{kind: report.FetchLater, name: "a run of a schedule", isAlone: true, setup: `echo '{name: making, schedule: {every: 100d}, run: echo made > r, results: [r]}' > job.yaml; lanjobs submit job.yaml`,
 			line: `lanjobs schedule trigger making --wait`, goal: `grep -q made r`},
 		{kind: report.FetchLater, name: "submit", setup: `echo '{name: waited, run: echo made > r, results: [r]}' > job.yaml`,

@@ -20,6 +20,8 @@ func (e *Explainer) Warning(j *fsm.Job, w fsm.Warning) string {
 	switch {
 	case isReported:
 		return warning.Sentence(warning.Facts{Warning: reported, Spec: &j.Spec.Spec, Stage: w.Stage, Who: who, Machine: machine})
+	case w.Kind == fsm.WarnNotKept: // it is a note for operators; see apitype.WrittenView
+		return ""
 	case w.Kind == fsm.WarnDoubt:
 		return e.doubt(j, w.Stage, who)
 	case w.Kind == fsm.WarnUnsaved:

@@ -10,7 +10,7 @@ import (
 )
 
 // Inventory lists the files that a task was given, so that those which it has written can be told from them. Dates alone cannot tell that,
-// because cp -p and rsync keep them. What it finds only leads to a warning, so it ignores errors.
+// because cp -p and rsync keep them.
 type Inventory struct {
 	mu    sync.Mutex
 	Given map[string]Stamp `json:",omitempty"`
@@ -25,7 +25,7 @@ type Written struct {
 // TakeInventory lists the files of a task that has not started yet.
 func (w *Workspace) TakeInventory() *Inventory {
 	given := map[string]Stamp{}
-	w.eachFile(math.MaxInt32, func(name string, info fs.FileInfo) { given[name] = stampOfInfo(info) })
+	_ = w.eachKeepable(math.MaxInt32, func(name string, info fs.FileInfo) { given[name] = stampOfInfo(info) }) // a file that it misses counts as written
 	return &Inventory{Given: given}
 }
 
@@ -51,19 +51,23 @@ func (i *Inventory) Add(w *Workspace, names []string) {
 // maxNewEntries is after how many files and folders, besides the given ones, the look at an ended task stops.
 const maxNewEntries = 1000
 
-// Written returns files that the task has made or changed, other than those of its checkpoints.
+// Written returns files that the task has made or changed, other than litter and those of its checkpoints, a venv or a checkout.
 func (i *Inventory) Written(w *Workspace) (written []Written) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	w.eachFile(maxNewEntries+i.entries(), func(name string, info fs.FileInfo) {
-		was, isGiven := i.Given[name]
-		mayBeShared := info.Mode()&0o200 == 0 // see Workspace.ReadOnly; the file store changes its date
-		isUntouched := isGiven && (was == stampOfInfo(info) || mayBeShared)
-		if !isUntouched && !w.isCheckpointed(name) {
+		if !i.isUntouched(name, info) && !w.isCheckpointed(name) {
 			written = append(written, Written{name, info.Size()})
 		}
 	})
 	return written
+}
+
+// isUntouched reports whether a file is as the task got it. The caller holds i.mu.
+func (i *Inventory) isUntouched(name string, info fs.FileInfo) bool {
+	was, isGiven := i.Given[name]
+	mayBeShared := info.Mode()&0o200 == 0 && was.Size == info.Size() // see Workspace.ReadOnly; the file store changes its date
+	return isGiven && (was == stampOfInfo(info) || mayBeShared)
 }
 
 // entries counts the given files and their folders.
@@ -122,5 +126,5 @@ func isLitter(e fs.DirEntry) bool {
 
 // marksCopyOrCache reports whether an entry shows that its folder is a git checkout, an environment of Python, or a cache such as Cargo's.
 func marksCopyOrCache(e fs.DirEntry) bool {
-	return slices.Contains([]string{".git", "pyvenv.cfg", "conda-meta", "CACHEDIR.TAG"}, e.Name())
+	return e.Name() == ".git" || marksVenvOrCache(e)
 }

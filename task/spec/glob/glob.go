@@ -34,6 +34,7 @@ type globber struct {
 	deepEnd bool                     // ** is the pattern's last part or the one before, so a folder that matches is searched too
 	above   map[string][]fs.FileInfo // the results of withParents, by folder
 	whole   bool                     // see FindWhole
+	inputs  bool                     // the files are to be sent, so ** skips the folders that lanjobs get has made
 	probing bool                     // this is a probe: it ends at the first match
 	probes  int                      // the number of folders that were probed
 }
@@ -67,9 +68,9 @@ type Search struct {
 	Skip func(dir string) bool // if set, it names the folders that ** does not enter
 }
 
-// Find is like the function Find, but leaves out what it cannot read, as task.OmitClosed.
+// Find is like Index.Find, but leaves out what it cannot read, as task.OmitClosed.
 func (s Search) Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
-	return find(&globber{fsys: fsys, visited: visited, search: &s}, pattern)
+	return find(&globber{fsys: fsys, visited: visited, search: &s, inputs: true}, pattern)
 }
 
 func find(g *globber, pattern string) (Matches, error) {
@@ -91,9 +92,9 @@ func explainDenied(err error) error {
 	return err
 }
 
-// Files returns the regular files that match a pattern, without the list of what is left out.
+// Files returns the regular files that Index.Find finds, without the list of what is left out.
 func Files(fsys fs.FS, pattern string, visited *int) ([]string, error) {
-	found, err := Find(fsys, pattern, visited)
+	found, err := find(&globber{fsys: fsys, visited: visited, inputs: true}, pattern)
 	return found.Files, err
 }
 
@@ -207,8 +208,11 @@ func (g *globber) deep(dir string, rest []string) error {
 			continue
 		}
 		name := path.Join(dir, e.Name())
+		search := func(probe *globber) error { return probe.descend(name, rest, e) }
 		if g.isHidden(e.Name()) {
-			g.omitIfMatching(name, true, task.OmitHidden, func(probe *globber) error { return probe.descend(name, rest, e) })
+			g.omitIfMatching(name, true, task.OmitHidden, search)
+		} else if g.inputs && g.isFetched(name) {
+			g.omitIfMatching(name, true, task.OmitFetched, search)
 		} else if err := g.descend(name, rest, e); err != nil {
 			return err
 		}

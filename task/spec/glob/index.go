@@ -33,9 +33,10 @@ type keyedEntry struct {
 
 func keyOf(text string) string { return strings.ToLower(norm.NFD.String(text)) }
 
-// Find is like the function Find. Each call must have the same file system. A nil Index remembers nothing.
+// Find is like the function Find, but ** skips the folders such as failed that lanjobs get has made.
+// Each call must have the same file system. A nil Index remembers nothing.
 func (x *Index) Find(fsys fs.FS, pattern string, visited *int) (Matches, error) {
-	return find(&globber{fsys: fsys, visited: visited, index: x}, pattern)
+	return find(&globber{fsys: fsys, visited: visited, index: x, inputs: true}, pattern)
 }
 
 // readDir is fs.ReadDir with a cache.

@@ -1,0 +1,30 @@
+package workspace
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
+)
+
+func TestOfTooManyWrittenFilesTheNewestAreKept(t *testing.T) {
+	tier.Medium(t)
+	w := &Workspace{Dir: t.TempDir()}
+	for i := range task.MaxResults + 1 {
+		if err := os.WriteFile(filepath.Join(w.Dir, fmt.Sprint(i)), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.Chtimes(filepath.Join(w.Dir, "7"), time.Time{}, time.Unix(1e9, 0)); err != nil {
+		t.Fatal(err)
+	}
+	names, problem := w.findWritten(&Inventory{})
+	if len(names) != task.MaxResults || slices.Contains(names, "7") || problem == nil {
+		t.Errorf("got %d files and the problem %v, want all but the oldest, and a problem", len(names), problem)
+	}
+}
