@@ -27,7 +27,7 @@ func WrittenText(j *apitype.JobView) string {
 		return NotKeptText(j)
 	}
 	fetch := report.Typing(report.FetchWritten, paste.Command("lanjobs get %s", j.ID))
-	return fmt.Sprintf("%s, which the cluster keeps with the job. %s%s", WhatWasWritten(j), screen.Optional("%s ", NotKeptText(j)), fetch)
+	return fmt.Sprintf("%s, which the cluster keeps while it has room. %s%s", WhatWasWritten(j), screen.Optional("%s ", NotKeptText(j)), fetch)
 }
 
 // WhatWasWritten begins a sentence about the written files of a job that has some.

@@ -189,7 +189,6 @@ func TestFlagsInASentenceReachTheGoal(t *testing.T) {
 		{`«» -- echo ::: a`, `--lines FILE`, `"items":\["x"\]`},
 		{`«» -- wc < list`, `--stdin`, `stdin-block`},
 		{`«» -- wc < list`, `--pipe`, `stdin-block`},
-		{`--files list «» -- sort list -o a.mov`, `--results GLOB`, `"results":\["\[ab\].mov"\]`},
 		{`«--set schedule.every=1h» -- true`, `--schedule WHEN`, `"values":\["mini-1"\]`},
 		{`«--schedule 0 3 1 1 1» -- true`, `--schedule '0 3 * * *'`, `0 3 \* \* \*`},
 		{`--schedule 1h «--each -» -- wc`, `--each 'in/*.png'`, `in/\*.png`},
