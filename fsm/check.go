@@ -337,7 +337,8 @@ func (ix *resultIndex) equal(other *resultIndex) bool {
 			return false
 		}
 	}
-	return len(ix.byName) == len(other.byName) && ix.total == other.total && ix.failed == other.failed && ix.untouched == other.untouched
+	hasSameCounts := ix.total == other.total && ix.failed == other.failed && ix.untouched == other.untouched && ix.written == other.written
+	return len(ix.byName) == len(other.byName) && hasSameCounts
 }
 
 // gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.

@@ -69,6 +69,7 @@
 //
 //	outputs.go        the named outputs of shards, and the key-value store of a job
 //	results.go        result files, their index and delivery, and the results from before a retry
+//	written.go        what the tasks of a stage without results have written
 //	stagefiles.go     files that pass from stage to stage, and inputs that a task has left untouched
 //	junit.go          test reports (JUnit files)
 //	filerefs.go       which stored files the ledger refers to, for garbage collection

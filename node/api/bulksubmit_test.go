@@ -185,7 +185,12 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	if err := json.Unmarshal([]byte(specJSON(t, hello)), &with); err != nil {
 		t.Fatal(err)
 	}
-	without = *with.Lenient()
+	strict := digestOf(&with)
+	with = *with.Lenient()
+	if bytes.Equal(strict, digestOf(&with)) {
+		t.Error("a strict spec has the digest of a stored one, so a worker would take one for the other")
+	}
+	without = with
 	without.Source = ""
 	if with.Source == "" {
 		t.Fatal("the source is not in the spec")

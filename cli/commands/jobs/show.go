@@ -109,10 +109,11 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 	if err := await.WriteTable(c, c.Screen.Stdout, table); err != nil {
 		return err
 	}
-	if !job.State.Final() {
-		c.Report.Note("lanjobs: note: job %s has not ended, so its rows may still change. To wait for it: %s", job.ID, paste.Command("lanjobs wait %s", job.ID))
+	if err := cmp.Or(checkEnded(job, ref, table.Unfinished), await.Incomplete(job.ID, table)); err != nil {
+		return err
 	}
-	return await.Incomplete(job.ID, table)
+	noteFailedRows(c, job)
+	return nil
 }
 
 func jobAnswer(ctx context.Context, c *command.Call, j *apitype.JobView) screen.Answer {

@@ -54,6 +54,22 @@ func TestATableThatLacksAnAnswerIsPrintedButFails(t *testing.T) {
 	b.wants("stderr", b.err.String(), "in row 2")
 }
 
+func TestATableWithAnUnfinishedRowIsPrintedButFails(t *testing.T) {
+	b := newFakeMachine(t)
+	sweep(b, `{"loss": -1}`, `{"loss": 2}`)
+	shards := b.api.jobs[0].shards
+	b.api.Reply(apitype.ListItems, func(*http.Request) apitype.ItemList {
+		return apitype.ItemList{Items: task.Map(shards, func(v apitype.ShardView) apitype.ShardItems {
+			return apitype.ShardItems{ShardView: v, Rows: []apitype.ItemView{{Item: "x", State: v.State}}}
+		})}
+	})
+	for state, code := range map[string]int{"running": exit.Bad, "pending": exit.Bad, "failed": exit.Done, "succeeded": exit.Done} {
+		shards[1].State = state
+		b.expect(code, "show", "sweep", "-o", "csv", "-q")
+		b.wants("stdout", b.out.String(), `"fit/0",-1`)
+	}
+}
+
 func TestCSVIsRefusedWhereThereIsNoTable(t *testing.T) {
 	b := newFakeMachine(t)
 	sweep(b)
