@@ -25,9 +25,7 @@ const maxStoredInventory = 20
 
 // takeInventory notes the files with which a task starts. It reads the folder only if the job has put something there.
 func (r *record) takeInventory(hasSmallFiles bool) {
-	hasResults := r.Workspace != nil && len(r.Workspace.Results) > 0
-	mayRefuseCheckpoint := r.NamesNoFiles && !hasResults
-	if !r.mayDropFiles && !r.KeepsWritten && !mayRefuseCheckpoint {
+	if !r.mayDropFiles && !r.KeepsWritten {
 		return
 	}
 	if r.KeepsWritten {
