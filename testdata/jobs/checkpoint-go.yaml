@@ -2,6 +2,7 @@
 name: checkpoint-go
 files: [checkpoint.go.txt]
 checkpoint_files: []    # the script makes its copy again
+results: []             # and nobody needs that copy
 run: |
   cp checkpoint.go.txt checkpoint.go
   go run checkpoint.go

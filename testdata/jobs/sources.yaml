@@ -20,6 +20,7 @@ stages:
     shards: 8
     retry: {attempts: 5, initial: 1s}
     checkpoint_files: []                                         # its files are scratch, so a checkpoint needs none
+    results: []                                                  # and nobody needs them afterwards
     run: |
       root=$(lanjobs task input init.root)
       total=$(lanjobs task input init.files)
@@ -48,6 +49,7 @@ stages:
         lanjobs task progress "$part/$PARTS"
       done
   - name: merge
+    results: []
     run: |
       lanjobs task inputs count > "$LANJOBS_DIR/all"             # shard, name, value
       awk -F'\t' '{ split($3, v, " "); f += v[1]; l += v[2]; w += v[3] } END { print f, l, w }' "$LANJOBS_DIR/all" > "$LANJOBS_DIR/sum"
