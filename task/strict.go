@@ -40,14 +40,25 @@ func (s *Spec) Lenient() *Spec {
 	return &out
 }
 
-// FitLevel makes a new job lenient if its cluster has a level without StrictDefaults. It then returns what the submitter must be told.
-// heldBackBy names the members that keep the cluster at that level, and is empty if all do.
+// FitLevel makes a new job lenient if the level of its cluster asks for that. It then returns the LenientWarning.
 func (s *Spec) FitLevel(level int, heldBackBy []string) (warning string) {
-	isKnown := level >= FirstLevel // a node that has just started knows none
-	if !isKnown || level >= StrictDefaults.Level || !s.IsStrict() {
+	if !s.IsStrict() {
 		return ""
 	}
-	*s = *s.Lenient()
+	warning = LenientWarning(level, heldBackBy)
+	if warning != "" {
+		*s = *s.Lenient()
+	}
+	return warning
+}
+
+// LenientWarning returns what a submitter must be told if a cluster has a level without StrictDefaults, and otherwise "". heldBackBy names
+// the members that keep the cluster at that level, and is empty if all do.
+func LenientWarning(level int, heldBackBy []string) string {
+	isKnown := level >= FirstLevel // a node that has just started knows none
+	if !isKnown || level >= StrictDefaults.Level {
+		return ""
+	}
 	who := "every machine"
 	if len(heldBackBy) > 0 {
 		who = strings.Join(heldBackBy, ", ")

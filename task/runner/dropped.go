@@ -17,7 +17,7 @@ import (
 func mayDropFiles(spec *task.Spec, stage *task.StageSpec) bool {
 	returnsData := stage.KeepsFiles() || stage.HasBlocks() || spec.Reader == task.ReaderInOrder
 	hasPrivateFolder := stage.Workdir == "" && !spec.IsExec()
-	return hasPrivateFolder && !returnsData && !stage.LeaveRunning && !stage.Strict
+	return hasPrivateFolder && !returnsData && !stage.LeaveRunning && !stage.Strict && !stage.KeepsWritten
 }
 
 // maxStoredInventory is how many given files a record may list. With more, a node that has restarted cannot tell them from written ones.

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"path/filepath"
 	"slices"
@@ -34,22 +35,36 @@ func asksForWritten(j *apitype.JobView, ref task.Ref) bool { return !j.HasResult
 
 // getWritten copies the written files after the results, and reports both.
 func getWritten(ctx context.Context, c *command.Call, j *apitype.JobView, ref task.Ref, results *transfer.Results) error {
+	isAnswer := len(results.Done) == 0 && asksForWritten(j, ref)
+	if !isAnswer && isInTask(c) { // they could end up among that task's results, which viewers may read
+		return reportFetched(ctx, c, j, results)
+	}
 	written := results.OfWritten()
 	err := written.Finish(ctx)
 	tellTask(ctx, c, written.Into, task.Map(written.Done, written.NameOf))
-	isAnswer := len(results.Done) == 0 && asksForWritten(j, ref)
 	switch {
 	case isAnswer && err != nil:
 		return err
 	case isAnswer:
-		return reportFetched(ctx, c, j, written)
+		return cmp.Or(reportFetched(ctx, c, j, written), checkAllKept(j))
 	case err != nil:
 		problem := task.Explain(err)
 		c.Report.Note("lanjobs: note: not all that tasks without results wrote was fetched: %s%s", problem.Detail, screen.Optional("\n%s", problem.Hint))
 	case len(written.Done) > 0:
 		c.Report.Note("lanjobs: note: tasks without results wrote %s, now in %s", countResults(written.Done), filepath.Join(written.Into, string(written.Aside)))
 	}
+	await.SayNotKept(c, j)
 	return reportFetched(ctx, c, j, results)
+}
+
+func isInTask(c *command.Call) bool { return c.Machine.Getenv("LANJOBS_EXECUTION_ID") != "" }
+
+// checkAllKept returns an error if a limit has left out some of the written files of a job.
+func checkAllKept(j *apitype.JobView) error {
+	if text := await.NotKeptText(j); text != "" {
+		return &exit.Error{Code: exit.Bad, Detail: text}
+	}
+	return nil
 }
 
 // noResultFiles returns the error for a job without results that has none of the files that the user asks for.

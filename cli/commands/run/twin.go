@@ -75,10 +75,10 @@ func sameSize(j *apitype.JobView, spec *task.Spec) bool {
 	return true
 }
 
-// doesTheSame reports whether a job does what a spec says.
+// doesTheSame reports whether a job does what a spec says. It may have been submitted before an upgrade, with the lenient defaults.
 func doesTheSame(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) bool {
 	sum, err := c.API.Read(ctx, apitype.GetJobSum.At(j.ID))
-	return err == nil && sum.Work == spec.WorkSum()
+	return err == nil && (sum.Work == spec.WorkSum() || sum.Work == spec.Lenient().WorkSum())
 }
 
 // sharedItems counts the items of a spec from which a job makes the same results. The list of a line changes when files arrive, and with
@@ -88,7 +88,13 @@ func sharedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec 
 		return 0
 	}
 	theirs, err := c.API.Read(ctx, apitype.GetJobSpec.At(j.ID))
-	if err != nil || theirs.WorkSumWithoutList() != spec.WorkSumWithoutList() {
+	if err != nil {
+		return 0
+	}
+	if !theirs.IsStrict() {
+		spec = spec.Lenient()
+	}
+	if theirs.WorkSumWithoutList() != spec.WorkSumWithoutList() {
 		return 0
 	}
 	if theirs.Home.Offer != "" && !transfer.IsOfferedFrom(theirs, spec.Dir) {

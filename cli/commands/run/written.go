@@ -9,8 +9,8 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
-	"lanjobs/cli/terminal/screen"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/system/fileop"
 )
 
 // This file takes care of what tasks without results have written. A node in this process ends with the command, so lanjobs get could
@@ -50,7 +50,8 @@ func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView) {
 		c.Report.Warn("lanjobs: warning: %s, and not all could be copied to %s: %v", await.WhatWasWritten(j), folder, err)
 		return
 	}
-	c.Report.Note("lanjobs: note: %s, kept for %d days in %s%s", await.WhatWasWritten(j), rescuedDays, folder, screen.Optional("\n%s", await.NotKeptText(j)))
+	c.Report.Note("lanjobs: note: %s, kept for %d days in %s", await.WhatWasWritten(j), rescuedDays, folder)
+	await.SayNotKept(c, j)
 }
 
 // expireRescued deletes the old copies of written files. A nightly command would otherwise fill the disk with its scratch files.
@@ -60,8 +61,8 @@ func expireRescued(dir string, now time.Time) {
 		folder := filepath.Join(dir, job.Name(), string(apitype.WrittenFiles))
 		info, err := os.Lstat(folder)
 		if err == nil && info.IsDir() && now.Sub(info.ModTime()) > rescuedDays*24*time.Hour {
-			_ = os.RemoveAll(folder)
-			_ = os.Remove(filepath.Dir(folder)) // it stays if it has results too
+			_ = fileop.RemoveAll(folder)
+			_ = fileop.Remove(filepath.Dir(folder)) // it stays if it has results too
 		}
 	}
 }

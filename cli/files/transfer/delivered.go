@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/glob"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/clip"
 )
@@ -55,7 +57,9 @@ func (d *deliveries) take() (all map[string][]apitype.ResultView) {
 
 // deliver puts a file into a folder, and reports whether it is new there. It notes the file, and confirms the noted files when that is due.
 func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
+	markAside := r.prepareMark(into)
 	fresh, err = r.write(ctx, v, into)
+	markAside()
 	if err != nil {
 		return fresh, err
 	}
@@ -65,6 +69,21 @@ func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string
 		r.confirm(ctx)
 	}
 	return fresh, nil
+}
+
+// prepareMark is called before a file is written. If that will create a folder such as failed, the returned function marks it, so that
+// patterns with ** skip it. A folder that exists may have files of the user's.
+func (r *Results) prepareMark(into string) (mark func()) {
+	if r.Aside == "" {
+		return func() {}
+	}
+	folder := filepath.Join(into, string(r.Aside))
+	_, err := os.Lstat(folder)
+	return func() {
+		if errors.Is(err, fs.ErrNotExist) {
+			_ = os.Mkdir(filepath.Join(folder, glob.FetchedMark), 0o777) // fails if the write has, or if another download has come first
+		}
+	}
 }
 
 // confirm makes the copied results survive a power cut, and tells the cluster which it may delete when it needs their space. If telling

@@ -2,6 +2,7 @@ package await
 
 import (
 	"fmt"
+	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/report"
@@ -12,22 +13,35 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file has the note about what tasks without results have written. It is no warning, because right jobs have scratch files.
+// This file has the note about what tasks without results have written. Right jobs have scratch files, so it is a warning only if
+// some were not kept.
 
 // SayWritten says that a job keeps files which are no results, and how to fetch them.
 func SayWritten(c *command.Call, j *apitype.JobView) {
-	if text := WrittenText(j); text != "" {
+	if text := keptText(j); text != "" {
 		c.Report.Note("lanjobs: note: %s", text)
+	}
+	SayNotKept(c, j)
+}
+
+// SayNotKept warns if written files of a job are missing.
+func SayNotKept(c *command.Call, j *apitype.JobView) {
+	if text := NotKeptText(j); text != "" {
+		c.Report.Warn("lanjobs: warning: %s", text)
 	}
 }
 
 // WrittenText returns the sentences of SayWritten, or "".
 func WrittenText(j *apitype.JobView) string {
+	return strings.TrimSpace(NotKeptText(j) + " " + keptText(j))
+}
+
+func keptText(j *apitype.JobView) string {
 	if j.Written == nil || j.Written.Files == 0 {
-		return NotKeptText(j)
+		return ""
 	}
 	fetch := report.Typing(report.FetchWritten, paste.Command("lanjobs get %s", j.ID))
-	return fmt.Sprintf("%s, which the cluster keeps while it has room. %s%s", WhatWasWritten(j), screen.Optional("%s ", NotKeptText(j)), fetch)
+	return fmt.Sprintf("%s, which the cluster keeps while it has room. %s", WhatWasWritten(j), fetch)
 }
 
 // WhatWasWritten begins a sentence about the written files of a job that has some.
@@ -44,5 +58,5 @@ func NotKeptText(j *apitype.JobView) string {
 	if j.FromJobFile {
 		cure = "Name the files that you need in results, or set results: []"
 	}
-	return fmt.Sprintf("Not all that %s wrote was kept: %s. %s.", j.Name, screen.OneLine(j.Written.NotKept), cure)
+	return fmt.Sprintf("not all that %s wrote was kept: %s. %s.", j.Name, screen.OneLine(j.Written.NotKept), cure)
 }

@@ -32,3 +32,13 @@ func TestSubmitWritesTheDefaultsThatAllMembersKnow(t *testing.T) {
 		}
 	}
 }
+
+// The cure of the refusal is --at-stop, which a member of 0.13.0 would not know.
+func TestSavingTrapIsRefusedOnlyOnceAllMembersAreUpgraded(t *testing.T) {
+	for level, want := range map[int]int{task.OldestLevel: exit.Done, task.StrictDefaults.Level: exit.BadUsage} {
+		b := newFakeMachine(t)
+		b.api.view.Level = level
+		b.write("job.yaml", "name: j\nrun: trap 'echo 5 | lanjobs task checkpoint; exit 1' TERM; sleep 9\n")
+		b.expect(want, "submit", "job.yaml")
+	}
+}

@@ -1,6 +1,7 @@
 package glob
 
 import (
+	"io/fs"
 	"slices"
 	"testing"
 	"testing/fstest"
@@ -10,10 +11,13 @@ import (
 
 func TestInputsLeaveOutWhatGetHasFetched(t *testing.T) {
 	disk := fstest.MapFS{"a": {}, "written/main/0/b": {}, "written/.DS_Store": {}, "out/failed/main/12/c": {}, "previous/main/0/d": {},
-		"mine/failed/e": {}, "mine/previous/photos/old/f": {}}
+		"mine/failed/e": {}, "mine/previous/2026/11/f": {}}
+	for _, fetched := range []string{"written", "out/failed", "previous"} {
+		disk[fetched+"/"+FetchedMark] = &fstest.MapFile{Mode: fs.ModeDir}
+	}
 	found, err := new(Index).Find(disk, "**", new(int))
 	slices.Sort(found.Files)
-	if want := []string{"a", "mine/failed/e", "mine/previous/photos/old/f"}; err != nil || !slices.Equal(found.Files, want) {
+	if want := []string{"a", "mine/failed/e", "mine/previous/2026/11/f"}; err != nil || !slices.Equal(found.Files, want) {
 		t.Errorf("got %q, %v; want %q", found.Files, err, want)
 	}
 	if len(found.LeftOut) != 3 || found.LeftOut[0].Why != task.OmitFetched {

@@ -109,6 +109,7 @@ func TestParsingTheArgumentsOfARequestGivesTheSameRequest(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%q is accepted, but not its runs: %v", words, err)
 			}
+			each.List.HasHeader = each.Set["shards.header"] == "true" // a run needs no --header, so its arguments lack it
 			requests = append(requests, each)
 		}
 		for _, want := range requests {
