@@ -58,14 +58,28 @@ func (a action) crashesPC() bool         { return a.name == "power-cut" }
 
 // keys returns the flags with which the job begins.
 func (p *play) keys() string {
-	attempts, lease := 1, harness.LongLease
+	attempts := 1
 	if p.has("auto-retry") {
 		attempts = 2
 	}
+	return fmt.Sprintf("--set timeout=1h --set retry.attempts=%d --set retry.initial=100ms --set lease.ttl=%s", attempts, p.lease())
+}
+
+func (p *play) lease() time.Duration {
 	if p.has("lost-machine") {
-		lease = harness.ShortLease
+		return harness.ShortLease
 	}
-	return fmt.Sprintf("--set timeout=1h --set retry.attempts=%d --set retry.initial=100ms --set lease.ttl=%s", attempts, lease)
+	return harness.LongLease
+}
+
+// stages returns the stages of job.yaml. GRACE becomes the longest stop_grace that the lease allows. That of a short lease would end
+// before the test has given its orders, so WAIT then makes a script wait for its work in the background.
+func (p *play) stages() string {
+	wait := ""
+	if p.lease() == harness.ShortLease {
+		wait = "wait"
+	}
+	return strings.NewReplacer("GRACE", (p.lease() / 3).String(), "WAIT", wait).Replace(p.kind.stages)
 }
 
 // run plays the cell. The first action finds a task done on each machine, three that run, and others that wait.

@@ -11,7 +11,7 @@ import (
 // job, and KEYS for the flags that set its timeout, lease and attempts.
 type kind struct {
 	name   string
-	stages string // of job.yaml
+	stages string // of job.yaml; see play.stages
 	setup  string // runs before line
 	line   string // waits for the job, and delivers
 	again  string // delivers once more. It is empty for --sync, whose user repeats line.
@@ -23,6 +23,7 @@ type kind struct {
 	oneByOne  bool   // a batch takes its items with lanjobs task next
 	inPlace   bool
 	shared    bool // the tasks work in the user's folder
+	noResults bool // the job names no results, so only get fetches its files
 }
 
 const (
@@ -53,7 +54,19 @@ const (
   shards: {files: ["in/*.txt"], size: 2}
   results: ["out/*.txt"]
   run: sh task.sh next`
-	mapThenJoin = mapStage + `
+	// The script ends at once, so an action finds only its work. Nobody sees the exit code of that work, which fails by leaving no result.
+	backgroundStage = mainStage + oneFileEach + `
+  stop_grace: GRACE
+  run: (sh task.sh file "$LANJOBS_ITEM" || rm -r out) & WAIT`
+	// A stop makes the script exit with 0, and leaves a file that must not be delivered.
+	trapStage = mainStage + oneFileEach + `
+  stop_grace: GRACE
+  run: trap 'exit 0' TERM; sh task.sh file "$LANJOBS_ITEM"`
+	cleanupStage = `
+- name: clean
+  when: always
+  run: echo clean`
+	joinStage = `
 - name: join
   files: {from: main}
   results: [all.txt]
@@ -85,11 +98,16 @@ var kinds = []kind{
 
 	{name: "file", stages: mapStage, line: runFile, again: get, files: outFolder},
 	{name: "submit", stages: mapStage, setup: "submit job.yaml KEYS", line: "get work --wait", again: get, files: outFolder},
-	{name: "join", stages: mapThenJoin, line: runFile, again: get, files: "all.txt", atEnd: true},
+	{name: "join", stages: mapStage + joinStage, line: runFile, again: get, files: "all.txt", atEnd: true},
 	{name: "feeds", stages: mapThenCopy, line: runFile, again: get, files: "end/*.txt", atEnd: true},
 	{name: "from", stages: listThenMap, line: runFile, again: get, files: outFolder},
 	{name: "checkpoint", stages: checkpointStage, line: runFile, again: get, files: outFolder},
 	{name: "next", stages: nextStage, line: runFile, again: get, files: outFolder, batchSize: 2, oneByOne: true},
+
+	{name: "written", line: eachFile + "-- sh task.sh file {}", again: get, files: "written/main/*/" + outFolder, atEnd: true, noResults: true},
+	{name: "background", stages: backgroundStage, line: runFile, again: get, files: outFolder},
+	{name: "trap", stages: trapStage, line: runFile, again: get, files: outFolder},
+	{name: "cleanup", stages: mapStage + cleanupStage + joinStage, line: runFile, again: get, files: "all.txt", atEnd: true},
 
 	{name: "sync", line: eachFile + "--sync " + toFile, files: outFolder},
 	{name: "sync-file", stages: mapStage, line: runFile + " --sync", files: outFolder},
@@ -113,6 +131,9 @@ var (
 func (k kind) deliversFiles(line string) bool {
 	if k.shared && strings.HasPrefix(line, "wait ") {
 		return k.files != ""
+	}
+	if k.noResults {
+		return strings.HasPrefix(line, "get ")
 	}
 	return k.files != "" && fetchesFiles.MatchString(line)
 }

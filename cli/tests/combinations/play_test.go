@@ -116,7 +116,7 @@ func (p *play) writeFiles() {
 	p.save("rows.csv", "x\n"+list)
 	p.saveScript("")
 	if p.kind.stages != "" {
-		p.save("job.yaml", "name: work\nstages:"+p.kind.stages+"\n")
+		p.save("job.yaml", "name: work\nstages:"+p.stages()+"\n")
 	}
 }
 

@@ -127,6 +127,16 @@ func (c *cluster) status() apitype.ClusterView {
 	return read[apitype.ClusterView](c, c.laptop, "status")
 }
 
+// awaitComputers waits until each computer answers, and is ready.
+func (c *cluster) awaitComputers() {
+	for name, m := range c.computers {
+		c.await(name+" is ready", func() bool {
+			nodes := read[apitype.ClusterView](c, m.Member, "status").Nodes
+			return slices.ContainsFunc(nodes, func(v apitype.NodeView) bool { return v.Name == name && v.State == "ready" })
+		})
+	}
+}
+
 // job returns the cluster's only job.
 func (c *cluster) job() apitype.JobView {
 	c.T.Helper()

@@ -188,10 +188,20 @@ func (c *comparison) begin(t *testing.T, aim target, how interruption) (*cluster
 	return machines, moments, machines.start(line, c.keys(how))
 }
 
+// finish returns the outcome of a run. Only the machine of a task has its written files, so the user fetches them when all are back.
+func (c *comparison) finish(machines *cluster, typed *command) outcome {
+	ended := machines.outcome(typed)
+	if c.job.fetch == "" || ended.exitCode != 0 {
+		return ended
+	}
+	machines.awaitComputers()
+	return machines.outcome(machines.start(c.job.fetch, nil))
+}
+
 // playUndisturbed notes the outcome and the moments, unless a starved machine has lost a lease, which is a disturbance.
 func (c *comparison) playUndisturbed(t *testing.T) {
 	machines, moments, typed := c.begin(t, target{}, interruption{})
-	c.want = machines.outcome(typed)
+	c.want = c.finish(machines, typed)
 	if slices.ContainsFunc(machines.attempts(machines.job()), hasLostLease) {
 		return
 	}
@@ -233,7 +243,7 @@ func (c *comparison) play(t *testing.T, s seed) (string, verdict) {
 	release()
 	// Only the user's own machine runs a command whose item file has changed since it was listed.
 	machines.Must(machines.laptop, "node", "resume", "--self")
-	got := machines.outcome(typed)
+	got := c.finish(machines, typed)
 
 	if blow.wasOvertaken {
 		how.name = "lease lost by a starved machine"

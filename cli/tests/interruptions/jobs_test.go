@@ -12,6 +12,7 @@ type job struct {
 	place   place
 	promise promise
 	line    string   // what the user types, if the example is a job file and lanjobs run job.yaml is not enough
+	fetch   string   // what the user types after a success, to get the files of a job without results
 	edits   []string // pairs of a text in the example and of what replaces it
 	watched []string // real programs that get a moment before and after each call
 	// inTurn runs one task at a time. Otherwise an idle machine may take over items or numbers, and the tasks differ from run to run.
@@ -68,6 +69,11 @@ var ownJobs = []job{
 	{name: "save-at-sigterm", place: place{file: "save-at-sigterm.yaml"}, promise: equalOrCheckpointNamed,
 		edits: []string{"watched lanjobs task checkpoint --at-stop", "lanjobs task checkpoint --at-stop"}},
 	{name: "trap-goes-on", place: place{file: "trap-goes-on.yaml"}, promise: equal, edits: []string{"watched lanjobs", "lanjobs"}},
+	{name: "written", place: place{file: "written.sh"}, promise: equal, fetch: "lanjobs get copy"},
+	{name: "written-with-files", place: place{file: "written-with-files.yaml"}, promise: equal, fetch: "lanjobs get train"},
+	own("background-awaited.yaml", equal),
+	own("cleanup-then-report.yaml", equal),
+	{name: "cleanup-after-failure", place: place{file: "cleanup-after-failure.yaml"}, promise: equal, exitCode: 1},
 	own("unaware-in-place.yaml", equal),
 	own("unaware-rename.yaml", equal),
 	own("unaware-sigterm.yaml", equal),
