@@ -17,12 +17,14 @@ func writtenFiles(v *view.View, j *fsm.Job, selected view.Selection, name string
 			continue
 		}
 		for _, k := range (view.Selection{Stage: st.Name, Shards: selected.Shards}).All(j) {
-			written := j.Shard(i, k).Written()
+			sh := j.Shard(i, k)
+			written := sh.Written()
 			if written == nil {
 				continue
 			}
 			for _, f := range fsm.FilesNamed(written.Files, name) {
-				files = append(files, apitype.ResultView{File: f, Stage: st.Name, Shard: k, Fence: written.Fence, NodeName: v.Nodes.NameOf(written.Node)})
+				files = append(files, apitype.ResultView{File: f, Stage: st.Name, Shard: k, Fence: written.Fence, NodeName: v.Nodes.NameOf(written.Node),
+					ShardFailed: sh.State != task.ShardSucceeded})
 			}
 		}
 	}

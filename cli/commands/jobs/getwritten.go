@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/command"
@@ -51,7 +50,7 @@ func getWritten(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 		problem := task.Explain(err)
 		c.Report.Note("lanjobs: note: not all that tasks without results wrote was fetched: %s%s", problem.Detail, screen.Optional("\n%s", problem.Hint))
 	case len(written.Done) > 0:
-		c.Report.Note("lanjobs: note: tasks without results wrote %s, now in %s", countResults(written.Done), filepath.Join(written.Into, string(written.Aside)))
+		c.Report.Note("lanjobs: note: tasks without results wrote %s, now in %s", countResults(written.Done), written.Folders())
 	}
 	await.SayNotKept(c, j)
 	return reportFetched(ctx, c, j, results)

@@ -57,7 +57,7 @@ func (d *deliveries) take() (all map[string][]apitype.ResultView) {
 
 // deliver puts a file into a folder, and reports whether it is new there. It notes the file, and confirms the noted files when that is due.
 func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
-	markAside := r.prepareMark(into)
+	markAside := r.prepareMark(v, into)
 	fresh, err = r.write(ctx, v, into)
 	markAside()
 	if err != nil {
@@ -73,11 +73,11 @@ func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string
 
 // prepareMark is called before a file is written. If that will create a folder such as failed, the returned function marks it, so that
 // patterns with ** skip it. A folder that exists may have files of the user's.
-func (r *Results) prepareMark(into string) (mark func()) {
+func (r *Results) prepareMark(v apitype.ResultView, into string) (mark func()) {
 	if r.Aside == "" {
 		return func() {}
 	}
-	folder := filepath.Join(into, string(r.Aside))
+	folder := filepath.Join(into, string(r.folderOf(v)))
 	_, err := os.Lstat(folder)
 	return func() {
 		if errors.Is(err, fs.ErrNotExist) {
