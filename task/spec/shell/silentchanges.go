@@ -128,14 +128,36 @@ func programOf(s *syntax.Stmt) string {
 	return path.Base(template(call.Args[0].Parts, escapeOutside))
 }
 
-func isGrep(program string) bool { return listed("grep egrep fgrep", program) }
+func isGrep(program string) bool {
+	return listed("grep egrep fgrep zgrep zegrep zfgrep bzgrep xzgrep zstdgrep", program)
+}
 
 // stopsGrep matches the flags with which grep ends at a match. The letter e begins a pattern.
 var stopsGrep = lazy.Regexp(`^(-[a-df-zA-Z]*[qml]|--(quiet|silent|max-count|files-with-matches))`)
 
+var (
+	quitOfSed = lazy.Regexp(`(^|[\d/;{]\s*)[qQ]\s*\d*\s*($|[;}\n])`)
+	exitOfAwk = lazy.Regexp(`\bexit\s*($|[;}\n\d(!])`)
+)
+
+// stopsAwk reports whether a program for awk may exit before the end of its input.
+func stopsAwk(program string) bool {
+	beforeEnd, _, _ := strings.Cut(program, "END")
+	return exitOfAwk().MatchString(beforeEnd)
+}
+
 func endsEarly(s *syntax.Stmt) bool {
+	has := func(stops func(string) bool) bool { return slices.ContainsFunc(commandOf(s.Cmd).Words, stops) }
 	program := programOf(s)
-	return program == "head" || isGrep(program) && slices.ContainsFunc(commandOf(s.Cmd).Words, stopsGrep().MatchString)
+	switch {
+	case isGrep(program):
+		return has(stopsGrep().MatchString)
+	case listed("awk gawk mawk", program):
+		return has(stopsAwk)
+	case program == "sed":
+		return has(quitOfSed().MatchString)
+	}
+	return program == "head"
 }
 
 // neverFails reports whether a statement ends in true, as { PROGRAM || true; } does.

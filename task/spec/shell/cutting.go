@@ -1,0 +1,154 @@
+package shell
+
+import (
+	"maps"
+	"slices"
+
+	"mvdan.cc/sh/v3/syntax"
+)
+
+// CuttingPipelines returns the lines, counted from 1, in which a failed pipeline skips commands although the script goes on: it ends a
+// subshell whose exit code nobody reads, as in ( a | b; c ) & wait. A line is left out if a pipeline may also fail there without a loss, as in
+// echo "$(a | b)".
+func CuttingPipelines(script string) []int {
+	file := parseToCheck(script)
+	if file == nil {
+		return nil
+	}
+	c := cuts{functions: functionsOf(file), testsJobs: testsWait(file), seen: map[visit]bool{}, lines: map[int]bool{}}
+	c.addList(file.Stmts, effect{})
+	maps.DeleteFunc(c.lines, func(_ int, alwaysCuts bool) bool { return !alwaysCuts })
+	return slices.Sorted(maps.Keys(c.lines))
+}
+
+// effect says what the failure of a statement leads to.
+type effect struct {
+	isUnnoticed bool // it ends a subshell, and the script goes on
+	hasRest     bool // that subshell has further commands
+}
+
+type visit struct {
+	statement *syntax.Stmt
+	effect
+}
+
+// cuts walks the statements that are not tested, and follows the calls of functions.
+type cuts struct {
+	functions map[string]*syntax.Stmt
+	testsJobs bool // the script may handle the failure of a subshell in the background
+	seen      map[visit]bool
+	lines     map[int]bool // those with a pipeline that fails unnoticed; true if all of them have a rest
+}
+
+func (c *cuts) addList(list []*syntax.Stmt, at effect) {
+	for _, s := range slices.Backward(list) {
+		c.add(s, at)
+		at.hasRest = at.hasRest || !listed("true :", programOf(s))
+	}
+}
+
+func (c *cuts) add(s *syntax.Stmt, at effect) {
+	if s == nil || s.Negated || c.seen[visit{s, at}] {
+		return
+	}
+	c.seen[visit{s, at}] = true
+	if s.Background {
+		at = effect{isUnnoticed: !c.testsJobs}
+	}
+	for _, redirect := range s.Redirs {
+		c.addSubstitutions(redirect, effect{isUnnoticed: true})
+	}
+	c.addCommand(s.Cmd, at)
+}
+
+func (c *cuts) addCommand(command syntax.Command, at effect) {
+	switch n := command.(type) {
+	case *syntax.BinaryCmd:
+		if isPipe(n) {
+			c.addPipeline(slices.Concat(pipelineOf(n.X), pipelineOf(n.Y)), at)
+		} else {
+			c.add(n.Y, at)
+		}
+	case *syntax.CallExpr:
+		if len(n.Args) > 0 { // only an assignment has the exit code of its substitution
+			c.add(c.functions[n.Args[0].Lit()], at)
+			at = effect{isUnnoticed: true}
+		}
+		c.addSubstitutions(n, at)
+	case *syntax.DeclClause:
+		c.addSubstitutions(n, effect{isUnnoticed: true})
+	case *syntax.IfClause:
+		for branch := n; branch != nil; branch = branch.Else {
+			c.addList(branch.Then, at)
+		}
+	case *syntax.CaseClause:
+		for _, item := range n.Items {
+			c.addList(item.Stmts, at)
+		}
+	case *syntax.ForClause:
+		c.addSubstitutions(n.Loop, effect{isUnnoticed: true})
+		at.hasRest = true
+		c.addList(n.Do, at)
+	case *syntax.WhileClause:
+		at.hasRest = true
+		c.addList(n.Do, at)
+	case *syntax.TimeClause:
+		c.add(n.Stmt, at)
+	case *syntax.Block, *syntax.Subshell:
+		c.addList(bodyOf(n), at)
+	}
+}
+
+func (c *cuts) addPipeline(pipeline []*syntax.Stmt, at effect) {
+	for _, s := range pipeline {
+		c.add(s, at)
+		if _, isSimple := s.Cmd.(*syntax.CallExpr); !isSimple || !at.isUnnoticed {
+			continue
+		}
+		for line := int(s.Pos().Line()); line <= int(s.Cmd.End().Line()); line++ {
+			othersCut, hasOthers := c.lines[line]
+			c.lines[line] = at.hasRest && (othersCut || !hasOthers)
+		}
+	}
+}
+
+// addSubstitutions adds the outermost substitutions of a node. at is the effect of a failure in $(…).
+func (c *cuts) addSubstitutions(root syntax.Node, at effect) {
+	syntax.Walk(root, func(node syntax.Node) bool {
+		switch n := node.(type) {
+		case *syntax.CmdSubst:
+			c.addList(n.Stmts, at)
+		case *syntax.ProcSubst:
+			c.addList(n.Stmts, effect{isUnnoticed: true})
+		default:
+			return true
+		}
+		return false
+	})
+}
+
+// testsWait reports whether a script tests or ignores the exit code of a wait for some process, as in wait $pid || true.
+func testsWait(file *syntax.File) bool {
+	waitsForOne := func(s *syntax.Stmt) bool { return programOf(s) == "wait" && len(commandOf(s.Cmd).Words) > 1 }
+	for node := range syntax.Preorder(file) {
+		var tested []*syntax.Stmt
+		switch n := node.(type) {
+		case *syntax.IfClause:
+			tested = n.Cond
+		case *syntax.WhileClause:
+			tested = n.Cond
+		case *syntax.BinaryCmd:
+			tested = []*syntax.Stmt{n.X}
+		}
+		body := bodyOf(node)
+		for i := 1; i < len(body); i++ {
+			if waitsForOne(body[i-1]) && readsExitCode(body[i]) {
+				return true
+			}
+		}
+		if slices.ContainsFunc(tested, waitsForOne) {
+			return true
+		}
+	}
+	return false
+}
