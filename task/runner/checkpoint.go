@@ -138,7 +138,7 @@ const (
 func (c *checkpointer) lookForUnsaved(textSize int) task.Unsaved {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.record.SavesOutput && !c.record.savesCheckpointFiles() { // checkpoint_files: [], or refuseLeftFiles has looked
+	if c.record.SavesOutput && !c.record.savesCheckpointFiles() { // refuseLeftFiles has looked, or a stored stage has checkpoint_files: []
 		return task.Unsaved{}
 	}
 	if c.unsaved.Kind < task.UnsavedOutput && !c.record.SavesOutput && hasContent(c.paths.Output) {

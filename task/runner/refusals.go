@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"lanjobs/task"
@@ -14,7 +15,8 @@ import (
 // refusesLeftFiles reports whether a checkpoint is refused if it would leave files behind. With checkpoint_every that would gain nothing,
 // because the next automatic save leaves them behind too.
 func (r *record) refusesLeftFiles() bool {
-	return r.Strict && r.CheckpointEvery == 0 && (r.NamesNoFiles || r.savesCheckpointFiles())
+	hasResults := r.Workspace != nil && len(r.Workspace.Results) > 0
+	return r.Strict && r.CheckpointEvery == 0 && (r.NamesNoFiles || hasResults)
 }
 
 func (r *record) savesCheckpointFiles() bool {
@@ -35,18 +37,37 @@ func (c *checkpointer) refuseLeftFiles() error {
 	if !c.record.refusesLeftFiles() {
 		return nil
 	}
-	find := c.record.folder().ResultLeftBehind
-	hint := "name it in checkpoint_files too, or write it only after the last checkpoint"
+	const limit = maxNamedFiles + 1
+	var others []string
 	if c.record.NamesNoFiles {
-		find = c.record.folder().FileLeftBehind
-		hint = "name it in the key checkpoint_files; if the task needs no files to resume, set checkpoint_files: [], or add --set 'checkpoint_files=[]'"
+		others = c.record.folder().FilesLeftBehind(c.baseline, limit)
+		if len(others) == 0 {
+			return nil
+		}
 	}
-	name := strings.ToValidUTF8(find(c.baseline), "?")
-	if name == "" {
+	results := c.record.folder().ResultsLeftBehind(c.baseline, limit)
+	others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(results, name) })
+	left := task.Map(slices.Concat(results, others), func(name string) string { return strings.ToValidUTF8(name, "?") })
+	if len(left) == 0 {
 		return nil
 	}
-	c.refusal.Store(&task.Warning{Kind: warning.FileLeftBehind, Name: name})
-	return task.NewProblem(task.ErrInvalid, "the checkpoint is refused: the task has written "+task.ShowFile(name)+", which it would lack after it resumes", hint)
+	hint := "name its results, and all files that it needs to resume, in the key checkpoint_files; or write them only after the last checkpoint"
+	if len(results) == 0 {
+		hint = "name the files that it needs to resume in the key checkpoint_files; if it needs none, set checkpoint_files: [], or add --set 'checkpoint_files=[]'"
+	}
+	c.refusal.Store(&task.Warning{Kind: warning.FileLeftBehind, Name: left[0]})
+	return task.NewProblem(task.ErrInvalid, "the checkpoint is refused: the task has written "+listFirstFiles(left)+", which it would lack after it resumes", hint)
+}
+
+// maxNamedFiles is how many files a refusal names.
+const maxNamedFiles = 5
+
+func listFirstFiles(names []string) string {
+	list := strings.Join(task.Map(names[:min(len(names), maxNamedFiles)], task.ShowFile), ", ")
+	if len(names) > maxNamedFiles {
+		return list + " and more"
+	}
+	return list
 }
 
 var errLostStep = task.NewProblem(task.ErrInvalid, "the earlier checkpoint stays: the stop has ended a step of the task, which may be only half done",

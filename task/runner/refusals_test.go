@@ -44,7 +44,9 @@ func TestCheckpointThatLeavesFilesBehindIsRefused(t *testing.T) {
 		"a log beside a saved result":   {script: "echo 1 | tee log > rows.txt; task result rows.txt", results: texts, refused: "log"},
 		"a venv, a checkout, a cache":   {script: others + "true"},
 		"a result in a checkout":        {script: others + "true", results: []string{"repo/b"}, refused: "repo/b"},
-		"an empty list":                 {script: "echo 1 > rows.txt", results: texts, key: []string{}},
+		"an empty list":                 {script: "echo 1 > rows.txt", results: texts, key: []string{}, refused: "rows.txt"},
+		"an empty list, and an input":   {script: "echo 1 > log", results: texts, key: []string{}},
+		"results come first":            {script: "touch a b c d e f rows.txt", results: texts, refused: "rows.txt, a, b, c, d and more"},
 		"the key names the result":      {script: "echo 1 | tee log > rows.txt", results: texts, key: []string{"rows.txt", "later"}},
 		"the key forgets the result":    {script: "echo 1 | tee model > rows.txt", results: texts, key: []string{"model"}, refused: "rows.txt"},
 	} {

@@ -73,23 +73,27 @@ func (b *Baseline) has(name string, now files.Stamp) bool {
 	return isUnchanged || isOlderThanNode
 }
 
-// ResultLeftBehind returns a result that the task has written, and that neither lanjobs task result nor a checkpoint saves, or "".
-func (w *Workspace) ResultLeftBehind(given *Baseline) string {
+// ResultsLeftBehind returns at most limit results that the task has written, and that neither lanjobs task result nor a checkpoint saves.
+func (w *Workspace) ResultsLeftBehind(given *Baseline, limit int) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.resultLeftBehind(given)
+	return w.resultsLeftBehind(given, limit)
 }
 
-func (w *Workspace) resultLeftBehind(given *Baseline) string {
+func (w *Workspace) resultsLeftBehind(given *Baseline, limit int) (left []string) {
 	for _, pattern := range w.Results {
 		found, _ := w.findWithFolder(pattern) // SaveAll meets the same errors
 		for _, name := range found.Files {
-			if !w.isCheckpointed(name) && w.isLeftBehind(name, given) && w.isLeftBehind(w.withoutLinks(name), given) {
-				return name
+			isLeft := !w.isCheckpointed(name) && w.isLeftBehind(name, given) && w.isLeftBehind(w.withoutLinks(name), given)
+			if isLeft && !slices.Contains(left, name) {
+				left = append(left, name)
+			}
+			if len(left) == limit {
+				return left
 			}
 		}
 	}
-	return ""
+	return left
 }
 
 // withoutLinks returns the name of the file to which a name leads. It returns the name itself if that file is outside the directory.
@@ -103,9 +107,9 @@ func (w *Workspace) withoutLinks(name string) string {
 	return filepath.ToSlash(inside)
 }
 
-// FileLeftBehind is like ResultLeftBehind, for a stage without checkpoint_files. It also returns any other written file, unless that is in
+// FilesLeftBehind is like ResultsLeftBehind, for a stage without checkpoint_files. It also returns any other written file, unless that is in
 // a checkout, an environment or a cache.
-func (w *Workspace) FileLeftBehind(given *Baseline) string {
+func (w *Workspace) FilesLeftBehind(given *Baseline, limit int) (left []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	hasSkipped := false
@@ -123,14 +127,17 @@ func (w *Workspace) FileLeftBehind(given *Baseline) string {
 			case e.IsDir():
 				queue = append(queue, name)
 			case !w.isListedAsKept(name, e, given) && w.isLeftBehind(name, given):
-				return name
+				left = append(left, name)
+			}
+			if len(left) == limit {
+				return left
 			}
 		}
 	}
-	if !hasSkipped { // all results were among these files
-		return ""
+	if len(left) > 0 || !hasSkipped { // without a skipped entry, all results were among these files
+		return left
 	}
-	return w.resultLeftBehind(given)
+	return w.resultsLeftBehind(given, limit)
 }
 
 // isLeftBehind reports whether the task has written a file since it has got or saved it.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,7 +31,7 @@ func writeInto(tb testing.TB, w *Workspace, name string) {
 func TestFinishedAndFetchedItemsAreNotLeftBehind(t *testing.T) {
 	w := &Workspace{Dir: t.TempDir(), Results: []string{"*.out"}, Reports: []string{"*.xml"}, Baseline: &Baseline{}}
 	writeInto(t, w, "first.out")
-	if got := w.FileLeftBehind(w.Baseline); got != "first.out" {
+	if got := strings.Join(w.FilesLeftBehind(w.Baseline, 1), ""); got != "first.out" {
 		t.Errorf("during the item: got %q, want first.out", got)
 	}
 	writeInto(t, w, "first.xml")
@@ -40,7 +41,7 @@ func TestFinishedAndFetchedItemsAreNotLeftBehind(t *testing.T) {
 	if _, err := w.FetchItem(t.Context(), nextItemCarrier{}, filepath.Join(t.TempDir(), "incoming"), 1); err != nil {
 		t.Fatal(err)
 	}
-	if got := w.FileLeftBehind(w.Baseline) + w.ResultLeftBehind(w.Baseline); got != "" {
+	if got := strings.Join(w.FilesLeftBehind(w.Baseline, 1), "") + strings.Join(w.ResultsLeftBehind(w.Baseline, 1), ""); got != "" {
 		t.Errorf("after the item: got %q, want none", got)
 	}
 }
@@ -49,11 +50,11 @@ func TestRestartedNodeSeesOnlyLaterWrites(t *testing.T) {
 	w, given := &Workspace{Dir: t.TempDir()}, &Baseline{}
 	writeInto(t, w, "rows")
 	given.restarted = time.Now().Add(time.Hour).UnixNano()
-	if got := w.FileLeftBehind(given); got != "" {
+	if got := strings.Join(w.FilesLeftBehind(given, 1), ""); got != "" {
 		t.Errorf("written before the restart: got %q, want none", got)
 	}
 	given.restarted = time.Now().Add(-time.Hour).UnixNano()
-	if got := w.FileLeftBehind(given); got != "rows" {
+	if got := strings.Join(w.FilesLeftBehind(given, 1), ""); got != "rows" {
 		t.Errorf("written after the restart: got %q, want rows", got)
 	}
 }
@@ -65,7 +66,7 @@ func BenchmarkFileLeftBehindAmong5000(b *testing.B) {
 	}
 	given.NoteAll(w)
 	for b.Loop() {
-		if got := w.FileLeftBehind(given); got != "" {
+		if got := strings.Join(w.FilesLeftBehind(given, 1), ""); got != "" {
 			b.Fatalf("got %q, want none", got)
 		}
 	}
