@@ -28,9 +28,10 @@ func failedAfterAll(o task.Outcome, why string) task.Outcome {
 	return o
 }
 
-// explainCutWork says what to do about the programs of guard.Exit.CutWork.
+// explainCutWork says what to do about the programs of guard.Exit.CutWork. A plain wait would hang after exec > >(tee log).
 func explainCutWork(goos, programs string) string {
-	return fmt.Sprintf("it left programs that still ran after stop_grace, so lanjobs killed them: %s. If they do its work, end the script with wait. "+
+	return fmt.Sprintf("it left programs that still ran after stop_grace, so lanjobs killed them: %s. "+
+		"If they do its work, start each with PROGRAM & pid=$!, and end the script with wait $pid. "+
 		"Stop a helper like this: %s. If the helper has children: %s", programs, stopHelper("HELPER"), stopHelperTree(goos, "HELPER"))
 }
 

@@ -15,19 +15,24 @@ import (
 )
 
 // judgeShell explains the failures of the strict shell, for a task or a setup script. A variable that the script itself lacks fails it
-// permanently, even after exit code 0: the error may have ended only a subshell.
+// permanently, even after exit code 0: the error may have ended only a subshell. So does a pipeline that has cut a subshell short.
 func (r *Runner) judgeShell(a *attempt, exit *guard.Exit, o task.Outcome) task.Outcome {
 	if !a.record.StrictShell || o.End != task.EndExited {
 		return o
 	}
 	s := strictScript{logs: r.cfg.Logs, record: a.record, path: a.record.paths(r.cfg).Script}
+	var found shellErrors
 	if !exit.Silent {
-		if unset, found := s.findUnset(); found {
-			o.ExitCode = task.DataError
-			o.AfterStop = ""
-			o.Message = task.OneLine(s.explainUnset(unset))
-			return o
-		}
+		found = s.findErrors()
+	}
+	switch {
+	case found.unset.name != "":
+		o.ExitCode = task.DataError
+		o.AfterStop = ""
+		o.Message = task.OneLine(s.explainUnset(found.unset))
+		return o
+	case found.cutLine != "" && a.succeeded(o):
+		return failedAfterAll(o, s.explainCut(found.cutLine))
 	}
 	hasOwnCause := o.Message != "" || o.ExitCode == preflight.NotFound
 	if a.failed(o) && !hasOwnCause {
@@ -46,45 +51,60 @@ type strictScript struct {
 // unsetVariable is a place where a script has used a variable that is not set.
 type unsetVariable struct{ line, name string }
 
+// shellErrors are the first errors of a log that its script may have survived.
+type shellErrors struct {
+	unset   unsetVariable
+	cutLine string // see preflight.CutSubshellNote
+}
+
 // The errors of bash, dash and BusyBox for a variable that is not set.
 const unsetError = `: (?:unbound variable|parameter not set)\r?\n`
 
 var (
 	ownUnset = lazy.Regexp(`^: (?:eval: )?(?:line )?(\d+): (?:eval: )?\$?(\S+)` + unsetError) // after the path of the script
 	anyUnset = lazy.Regexp(unsetError)
+	ownCut   = lazy.Regexp(`^: line (\d+): ` + preflight.CutSubshellNote)
 )
 
 // longestUnsetError is more than such an error needs, with the path of the script.
 const longestUnsetError = 8 << 10
 
-// findUnset searches the log for the first variable that the script itself has lacked. Other attempts wait meanwhile, so of a log above
+// findErrors searches the log for the errors of the script itself. Other attempts wait meanwhile, so of a log above
 // the usual limit it reads only that much, and the end.
-func (s strictScript) findUnset() (_ unsetVariable, found bool) {
+func (s strictScript) findErrors() (found shellErrors) {
 	query := output.Query{Execution: s.record.execution()}
 	var text []byte
 	for read := 0; read < task.MaxLogBytes; {
 		piece, err := s.logs.Read(query)
 		if err != nil || len(piece.Data) == 0 {
-			return unsetVariable{}, false
+			return found
 		}
 		text = append(text[max(len(text)-longestUnsetError, 0):], piece.Data...)
-		if unset, found := s.unsetIn(text); found || piece.Done {
-			return unset, found
+		found.add(text, s.path)
+		if found.unset.name != "" || piece.Done {
+			return found
 		}
 		query.From = piece.Next
 		read += len(piece.Data)
 	}
-	return s.unsetIn([]byte(s.tail()))
+	found.add([]byte(s.tail()), s.path)
+	return found
 }
 
-func (s strictScript) unsetIn(log []byte) (_ unsetVariable, found bool) {
-	for {
-		_, log, found = bytes.Cut(log, []byte(s.path))
+// add reads a piece of the log. The errors begin with the path of the script.
+func (e *shellErrors) add(log []byte, script string) {
+	for e.unset.name == "" {
+		_, rest, found := bytes.Cut(log, []byte(script))
 		if !found {
-			return unsetVariable{}, false
+			return
 		}
-		if match := ownUnset().FindSubmatch(log[:min(len(log), longestUnsetError)]); match != nil {
-			return unsetVariable{line: string(match[1]), name: string(match[2])}, true
+		log = rest
+		message := log[:min(len(log), longestUnsetError)]
+		if match := ownUnset().FindSubmatch(message); match != nil {
+			e.unset = unsetVariable{line: string(match[1]), name: string(match[2])}
+		}
+		if match := ownCut().FindSubmatch(message); match != nil && e.cutLine == "" {
+			e.cutLine = string(match[1])
 		}
 	}
 }
@@ -128,17 +148,47 @@ func (s strictScript) explainFailure(code int) string {
 	if line != "" {
 		place = s.place(line)
 	}
-	fix := "write { PROGRAM || true; } | …"
-	if !s.record.SetupRun { // the key shell would change run too
-		fix += ", or add shell: sh"
-	}
 	switch {
 	case code == brokenPipe && runtime.GOOS != "windows":
-		return fmt.Sprintf("a program in %s still wrote when its reader had ended, as with | head (SIGPIPE). To allow that, %s", place, fix)
+		return fmt.Sprintf("a program in %s still wrote when its reader had ended, as with | head (SIGPIPE). To allow that, %s", place, s.pipeFix())
 	case anyUnset().MatchString(s.tail()):
 		return "another file uses a variable that is not set. If the script reads that file, as source and conda activate do, write set +u before that line"
 	case line != "":
-		return fmt.Sprintf("%s has failed. Each program of a pipeline counts. If one may fail, as grep does without a match, %s", place, fix)
+		return place + " has failed. " + s.explainPipeline()
 	}
 	return ""
+}
+
+// explainCut continues the sentence "exit 0, but".
+func (s strictScript) explainCut(line string) string {
+	return fmt.Sprintf("%s has failed in a subshell, whose other commands did not run. %s", s.place(line), s.explainPipeline())
+}
+
+// explainPipeline offers to ignore a failure only if no program has printed an error. Ignoring a failed dump | gzip gives an empty archive.
+func (s strictScript) explainPipeline() string {
+	const rule = "Each program of a pipeline counts"
+	if s.hasPrintedError() {
+		return rule + "; if it has printed an error, that is in the log"
+	}
+	return rule + ". Only if the failure is expected, as of grep without a match or of a program before head, " + s.pipeFix()
+}
+
+func (s strictScript) pipeFix() string {
+	const fix = "write { PROGRAM || true; } | …"
+	if s.record.SetupRun { // the key shell would change run too
+		return fix
+	}
+	return fix + ", or add shell: sh"
+}
+
+// hasPrintedError reports whether the end of stderr has more than the notes of the strict shell.
+func (s strictScript) hasPrintedError() bool {
+	const lines = 100
+	end, _ := s.logs.Read(output.Query{Execution: s.record.execution(), Stream: "stderr", Tail: lines}) // empty without a log
+	for line := range strings.Lines(string(end.Data)) {
+		if !strings.HasPrefix(line, output.FailedPipeNote) && !strings.Contains(line, preflight.CutSubshellNote) {
+			return true
+		}
+	}
+	return false
 }
