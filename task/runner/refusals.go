@@ -13,10 +13,9 @@ import (
 // This file refuses the checkpoints from which a task would resume wrongly. See "a checkpoint includes its files" in docs/internals/laws.md.
 
 // refusesLeftFiles reports whether a checkpoint is refused if it would leave files behind. With checkpoint_every that would gain nothing,
-// because the next automatic save leaves them behind too.
+// because the next automatic save leaves them behind too. With checkpoint_files: [], the script has said that it makes its files again.
 func (r *record) refusesLeftFiles() bool {
-	hasResults := r.Workspace != nil && len(r.Workspace.Results) > 0
-	return r.Strict && r.CheckpointEvery == 0 && (r.NamesNoFiles || hasResults)
+	return r.Strict && r.CheckpointEvery == 0 && (r.NamesNoFiles || r.savesCheckpointFiles())
 }
 
 func (r *record) savesCheckpointFiles() bool {
