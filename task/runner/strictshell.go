@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
@@ -71,24 +72,38 @@ const longestUnsetError = 8 << 10
 
 // findErrors searches the log for the errors of the script itself. Other attempts wait meanwhile, so of a log above
 // the usual limit it reads only that much, and the end.
-func (s strictScript) findErrors() (found shellErrors) {
-	query := output.Query{Execution: s.record.execution()}
-	var text []byte
-	for read := 0; read < task.MaxLogBytes; {
-		piece, err := s.logs.Read(query)
-		if err != nil || len(piece.Data) == 0 {
-			return found
-		}
-		text = append(text[max(len(text)-longestUnsetError, 0):], piece.Data...)
-		found.add(text, s.path)
-		if found.unset.name != "" || piece.Done {
-			return found
-		}
-		query.From = piece.Next
-		read += len(piece.Data)
+func (s strictScript) findErrors() shellErrors {
+	search := errorSearch{script: s.path}
+	err := s.logs.CopyTo(&search, s.record.execution())
+	search.found.add(search.window, s.path)
+	if errors.Is(err, errLongLog) {
+		search.found.add(s.end(""), s.path)
 	}
-	found.add([]byte(s.tail()), s.path)
-	return found
+	return search.found
+}
+
+// errorSearch is an io.Writer that looks for shellErrors.
+type errorSearch struct {
+	script  string
+	found   shellErrors
+	window  []byte // what is not searched yet, behind the end of what is
+	written int
+}
+
+var errLongLog = errors.New("the log is longer than the search")
+
+func (e *errorSearch) Write(data []byte) (int, error) {
+	const fullWindow = 8 * longestUnsetError
+	e.window = append(e.window, data...)
+	if len(e.window) >= fullWindow {
+		e.found.add(e.window, e.script)
+		e.window = append(e.window[:0], e.window[len(e.window)-longestUnsetError:]...)
+	}
+	e.written += len(data)
+	if e.written > task.MaxLogBytes {
+		return len(data), errLongLog
+	}
+	return len(data), nil
 }
 
 // add reads a piece of the log. The errors begin with the path of the script.
@@ -109,7 +124,12 @@ func (e *shellErrors) add(log []byte, script string) {
 	}
 }
 
-func (s strictScript) tail() string { return s.logs.Tail(s.record.execution(), task.MaxTailBytes) }
+// end returns the last lines of a stream of the log; see output.Query.
+func (s strictScript) end(stream string) []byte {
+	const lines = 100
+	end, _ := s.logs.Read(output.Query{Execution: s.record.execution(), Stream: stream, Tail: lines, Limit: longestUnsetError}) // empty without a log
+	return end.Data
+}
 
 // place names a line of the script for a message.
 func (s strictScript) place(line string) string {
@@ -151,7 +171,7 @@ func (s strictScript) explainFailure(code int) string {
 	switch {
 	case code == brokenPipe && runtime.GOOS != "windows":
 		return fmt.Sprintf("a program in %s still wrote when its reader had ended, as with | head (SIGPIPE). To allow that, %s", place, s.pipeFix())
-	case anyUnset().MatchString(s.tail()):
+	case anyUnset().Match(s.end("")):
 		return "another file uses a variable that is not set. If the script reads that file, as source and conda activate do, write set +u before that line"
 	case line != "":
 		return place + " has failed. " + s.explainPipeline()
@@ -183,9 +203,7 @@ func (s strictScript) pipeFix() string {
 
 // hasPrintedError reports whether the end of stderr has more than the notes of the strict shell.
 func (s strictScript) hasPrintedError() bool {
-	const lines = 100
-	end, _ := s.logs.Read(output.Query{Execution: s.record.execution(), Stream: "stderr", Tail: lines}) // empty without a log
-	for line := range strings.Lines(string(end.Data)) {
+	for line := range strings.Lines(string(s.end("stderr"))) {
 		if !strings.HasPrefix(line, output.FailedPipeNote) && !strings.Contains(line, preflight.CutSubshellNote) {
 			return true
 		}

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -39,14 +40,15 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 
 	now := harness.NewDesk(t, "lanjobs")
 	now.Home = old.Home
-	now.Serve("serve")
+	stop = now.Serve("serve")
 	now.Must("schedule", "trigger", "night", "--wait")
 	now.Must("schedule", "edit", "night", "--schedule", "2d")
 	now.Must("schedule", "trigger", "night", "--wait")
 	now.Must("retry", "once", "--all", "--yes", "--wait")
 	now.Must("retry", "once", "--all", "--yes", "--wait", "--update", "--set", "timeout=1h")
-	if spec := now.Must("api", "jobs/once/spec"); strings.Contains(spec, "strict") || !strings.Contains(strings.ReplaceAll(spec, " ", ""), `"attempts":3`) {
-		t.Errorf("got the updated spec %s, want it lenient and with 3 attempts", spec)
+	var updated task.Spec
+	if err := json.Unmarshal([]byte(answer(now, "show once --file")), &updated); err != nil || updated.IsStrict() || updated.Stages[0].Retry.Attempts != 3 {
+		t.Errorf("got the updated spec %+v and the error %v, want it lenient and with 3 attempts", updated, err)
 	}
 	now.Must("schedule", "edit", "table", "--schedule", "2d")
 	now.Must("schedule", "trigger", "table", "--wait")
@@ -61,13 +63,14 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	}
 
 	now.Must("backup", "save", "--out", "home.backup", "--passphrase-file", "passphrase")
-	restored := harness.NewDesk(t, "lanjobs")
-	restored.Serve("backup", "restore", now.Path("home.backup"), "--passphrase-file", "passphrase", "--node-name", "new", "--foreground")
-	restored.Must("schedule", "trigger", "night", "--wait")
-
 	write("night.yaml", "name: night\nschedule: {every: 1d}\nretry: {attempts: 1}\nrun: false | cat\n")
 	now.Must("submit", "--yes", "night.yaml")
 	if _, said, code := now.Try("schedule", "trigger", "night", "--wait"); code != exit.Bad {
 		t.Errorf("the schedule that was submitted again exits with %d, want 1: %s", code, said)
 	}
+
+	stop()
+	restored := harness.NewDesk(t, "lanjobs")
+	restored.Serve("backup", "restore", now.Path("home.backup"), "--passphrase-file", "passphrase", "--node-name", "new", "--foreground")
+	restored.Must("schedule", "trigger", "night", "--wait")
 }

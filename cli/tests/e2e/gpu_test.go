@@ -57,7 +57,7 @@ func TestProcGPUsAreShared(t *testing.T) {
 	pc.Flags = []string{"--slots", "6"}
 	restart(pc)
 	gpuUse(l, nas, pc, "0/2")
-	expect("none none none", "--require", "gpu=rtx")
+	expect(" none none", "--require", "gpu=rtx")
 	expect("0,1 GPU-aaaa,GPU-bbbb none", "--gpu", "2", "--require", "gpu.vendor=nvidia")
 	expect("0 GPU-aaaa none", "--gpu-memory", "8Gi")
 

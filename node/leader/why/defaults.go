@@ -37,7 +37,7 @@ func (e *Explainer) heldBackIn(j *fsm.Job, stage int) (all []heldBack) {
 	if cause, isSkipped := j.SkippedBehindCleanup(stage); isSkipped {
 		all = append(all, heldBack{
 			why: fmt.Sprintf("was skipped, because the earlier stage %s has not succeeded", j.Spec.Stages[cause].Name),
-			fix: "it must run after a failure too, set when: always"})
+			fix: "it is safe after a failure, as a report is, set when: always"})
 	}
 	if machines, cause := e.FailedBefore(j, stage); len(machines) > 0 {
 		names := wording.FirstFew(task.Map(machines, e.Nodes.NameOf), maxNamed, ", ")

@@ -142,6 +142,36 @@ func copyLog(segments []segment, s Stream, from, to, limit int64, typed bool) (P
 	return c.piece, nil
 }
 
+// CopyTo writes both streams of a stored log to w, in the order in which they arrived, and without a note at a gap. Unlike Read, it holds
+// nothing in memory.
+func (f *Folder) CopyTo(w io.Writer, x task.ExecutionID) error {
+	segments, err := f.openSegments(x)
+	if err != nil {
+		return err
+	}
+	defer closeSegments(segments)
+	copyRecord := func(r *bufio.Reader, n int64) error {
+		for n > 0 {
+			data, err := r.Peek(int(min(n, int64(r.Size()))))
+			if err == nil {
+				_, err = w.Write(data)
+			}
+			if err != nil {
+				return err
+			}
+			_, _ = r.Discard(len(data)) // cannot fail after Peek
+			n -= int64(len(data))
+		}
+		return nil
+	}
+	for i := range segments {
+		if err := eachRecord(&segments[i], streamBoth, copyRecord); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 type logCopy struct {
 	piece  Piece
 	stream Stream

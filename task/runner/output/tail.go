@@ -51,7 +51,7 @@ var failedPipeNote = lazy.Regexp(`\` + FailedPipeNote + `(\d+)\]\n`)
 // FailedPipe returns the line number of the FailedPipeNote near the end of a log, or "".
 func (f *Folder) FailedPipe(x task.ExecutionID) (line string) {
 	const lines = 100 // a trap may print after the note
-	end, err := f.Read(Query{Execution: x, Tail: lines})
+	end, err := f.Read(Query{Execution: x, Tail: lines, Limit: 16 << 10})
 	if match := failedPipeNote().FindSubmatch(end.Data); err == nil && match != nil {
 		return string(match[1])
 	}
