@@ -230,6 +230,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.unwatched(apply)
 	later.bound(apply)
 	later.raisedLevel()
+	later.strict()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
@@ -313,6 +314,23 @@ func (w laterWork) files() {
 	good, bad := w.lease("jfiles", 0), w.lease("jfiles", 1)
 	w.must(&PutResults{Ref: good.Ref, Fence: good.Fence, Files: []task.File{dated}, Final: true, LeftOut: []task.Omission{{Name: "sub", Why: task.OmitFolder}}},
 		&PutResults{Ref: bad.Ref, Fence: bad.Fence, Files: []task.File{dated}, Final: true, Failed: true})
+}
+
+// strict adds a failed task whose written files are kept in part, its cleanup, and a stage behind that, which is skipped.
+func (w laterWork) strict() {
+	work, cleanup, prune := stage("copy", 1), stage("start", 1), stage("prune", 1)
+	work.Retry.Attempts = 1
+	work.KeepsWritten = true
+	cleanup.Needs, cleanup.When = []string{"copy"}, task.WhenAlways
+	prune.Needs = []string{"start"}
+	work.Strict, cleanup.Strict, prune.Strict = true, true, true
+	w.must(submit("jstrict", work, cleanup, prune))
+	l := w.lease("jstrict", 0)
+	w.must(&PutResults{Ref: l.Ref, Fence: l.Fence, Files: []task.File{file("model", "1")}, Written: true})
+	failure := task.Outcome{End: task.EndExited, ExitCode: 1}
+	notKept := []task.Warning{{Kind: task.WrittenNotKept, Name: "no room"}}
+	w.must(&Report{Node: l.Node, Ended: []task.Report{{Job: l.Ref.Job, Fence: l.Fence, Outcome: failure, Warnings: notKept}}})
+	w.exit(w.leaseIn("jstrict", 1, 0), 0)
 }
 
 // items adds a batch that was divided at a bad item, and whose rest runs with an automatic lease.

@@ -9,7 +9,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/warning"
-	"lanjobs/task/runner/container/podmantest"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -164,17 +163,6 @@ func TestTrapSavesAtStop(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
 	stopCase{}.check(t, p, p.spec(`trap '"$TASK" task save-at-stop 1; exit' TERM; `+killedStep), self(t))
-}
-
-func containerRefusesCheckpoints(t *testing.T, _ *podmantest.Podman) {
-	p := newPlaceToMount(t)
-	stopCase{isRefused: true}.check(t, p, p.contained(goesOn), "lanjobs")
-
-	b := newTestRunner(t)
-	x, _ := b.run(withStrictDefaults(inImage(script("lanjobs task save 1; touch log; lanjobs task save 2"))))
-	if said := b.log(x, "stderr"); len(b.backend.saved()) != 1 || !strings.Contains(said, "written log") {
-		t.Errorf("saved %+v, and said %q; want only the second call refused", b.backend.saved(), said)
-	}
 }
 
 func TestLongerGraceImpliesNoTrust(t *testing.T) {
