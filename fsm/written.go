@@ -43,7 +43,7 @@ func (a *WrittenAmount) add(files []task.File, sign int) {
 // putWritten stores the files that an attempt has written, in place of those of an earlier attempt. In a batch they are added, because the
 // earlier ones belong to finished items. Without files it changes nothing, and only returns an error if the stage is full.
 func (e shardEdit) putWritten(files []task.File) *task.Problem {
-	if !e.spec.KeepsWritten {
+	if !e.spec.KeepsWritten && !e.spec.Strict { // a strict task whose results are missing may have misnamed them
 		return problemf(task.ErrInvalid, "", "stage %s keeps only its results", e.spec.Name)
 	}
 	old := e.sh.Written().files()

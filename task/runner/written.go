@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -20,6 +21,13 @@ func (a *attempt) mayHaveWritten() bool {
 	return a.record.KeepsWritten && !files.IsUntouched(a.record.Info.Dir)
 }
 
+// hasMissedResults reports whether a task has done its work in a private folder, but its results were not found or not accepted. The work
+// may then be there under another name.
+func (a *attempt) hasMissedResults(o task.Outcome) bool {
+	isPrivate := a.record.Info.Workdir == a.record.Info.Dir
+	return a.record.Strict && isPrivate && a.hasResults() && o.End == task.EndBadResults
+}
+
 // keepWritten keeps the files of an ended attempt. It returns a warning if some are missing.
 func (r *Runner) keepWritten(a *attempt) []task.Warning {
 	ctx, cancel := context.WithCancel(r.ctx)
@@ -28,7 +36,8 @@ func (r *Runner) keepWritten(a *attempt) []task.Warning {
 	a.abort = cancel
 	sameBoot := a.link != nil || a.record.Boot != "" && a.record.Boot == bootID()
 	r.mu.Unlock()
-	count, err := a.record.folder().KeepWritten(ctx, r.cfg.Keeper, a.record.givenFiles())
+	given := cmp.Or(a.record.givenFiles(), a.baseline.Inventory())
+	count, err := a.record.folder().KeepWritten(ctx, r.cfg.Keeper, given)
 	var reason string
 	switch {
 	case err != nil && ctx.Err() != nil:

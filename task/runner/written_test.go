@@ -82,3 +82,16 @@ func TestFilesThatCannotBeKeptFailNoTask(t *testing.T) {
 		t.Errorf("got %+v with %v, want a plain success with %v", e.Outcome, e.Warnings, want)
 	}
 }
+
+func TestATaskThatMisnamesItsResultKeepsWhatItWrote(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{"touch log modell.npy": "modell.npy", "touch log model.npy scratch": "", "touch scratch; false": ""} {
+		spec := saving(t, script, []string{"model.npy", "log"}, nil)
+		spec.Stages[0].Strict = true
+		k := &keeper{}
+		b := newTestRunner(t, func(c *Config) { c.Carrier, c.Keeper = &carrier{}, k })
+		if _, e := b.run(spec); strings.Join(k.names, " ") != want {
+			t.Errorf("%s: kept %q, want %q; the task: %+v", script, k.names, want, e.Outcome)
+		}
+	}
+}

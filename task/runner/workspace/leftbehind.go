@@ -2,6 +2,7 @@ package workspace
 
 import (
 	"io/fs"
+	"maps"
 	"path"
 	"path/filepath"
 	"slices"
@@ -60,6 +61,13 @@ func (b *Baseline) NoteRestart() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.restarted = files.Now()
+}
+
+// Inventory returns the given files that it has noted.
+func (b *Baseline) Inventory() *Inventory {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return &Inventory{Given: maps.Clone(b.given)}
 }
 
 // has reports whether a file is as the task has got it.

@@ -23,11 +23,11 @@ type Keeper interface {
 const maxSearchedEntries = 200_000
 
 // KeepWritten passes the files that the task has made or changed to a Keeper, unless there are none, and counts them. If it cannot keep
-// some, it keeps the others and returns the first reason. If given is nil, all files count as written.
+// some, it keeps the others and returns the first reason.
 func (w *Workspace) KeepWritten(ctx context.Context, k Keeper, given *Inventory) (count int, _ error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	names, notFound := w.findWritten(cmp.Or(given, &Inventory{}))
+	names, notFound := w.findWritten(given)
 	written, notRead := w.describeSome(names)
 	if len(written) == 0 {
 		return 0, cmp.Or(notFound, notRead)
@@ -36,17 +36,17 @@ func (w *Workspace) KeepWritten(ctx context.Context, k Keeper, given *Inventory)
 	return len(written), cmp.Or(notKept, notFound, notRead)
 }
 
-// findWritten returns the sorted names of the written files that are no reports. Of too many it takes the newest, because a task unpacks
+// findWritten returns the sorted names of the written files that are neither reports nor results. Of too many it takes the newest, because a task unpacks
 // its material before it works.
 func (w *Workspace) findWritten(given *Inventory) (names []string, problem error) {
-	reports, _ := w.findAll(w.Reports) // SaveReports has met the same errors
+	savedOtherwise, _ := w.findAll(slices.Concat(w.Reports, w.Results)) // SaveReports and SaveFailed have met the same errors
 	given.mu.Lock()
 	defer given.mu.Unlock()
 	var found []task.File
 	problem = w.eachKeepable(maxSearchedEntries+given.entries(), func(name string, info fs.FileInfo) {
-		_, isReport := slices.BinarySearch(reports, name)
+		_, isSaved := slices.BinarySearch(savedOtherwise, name)
 		isWritten := !given.isUntouched(name, info) || w.isCheckpointed(name) // an earlier attempt has written the files of a checkpoint
-		if isWritten && !isReport {
+		if isWritten && !isSaved {
 			found = append(found, task.File{Name: name, Modified: task.DateOf(info.ModTime())})
 		}
 	})
