@@ -48,9 +48,9 @@ func getWritten(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 		return cmp.Or(reportFetched(ctx, c, j, written), checkAllKept(j))
 	case err != nil:
 		problem := task.Explain(err)
-		c.Report.Note("lanjobs: note: not all that tasks without results wrote was fetched: %s%s", problem.Detail, screen.Optional("\n%s", problem.Hint))
+		c.Report.Note("lanjobs: note: not all that tasks wrote outside any results was fetched: %s%s", problem.Detail, screen.Optional("\n%s", problem.Hint))
 	case len(written.Done) > 0:
-		c.Report.Note("lanjobs: note: tasks without results wrote %s, now in %s", countResults(written.Done), written.Folders())
+		c.Report.Note("lanjobs: note: tasks wrote %s outside any results, now in %s", countResults(written.Done), written.Folders())
 	}
 	await.SayNotKept(c, j)
 	return reportFetched(ctx, c, j, results)

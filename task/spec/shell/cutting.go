@@ -43,7 +43,7 @@ type cuts struct {
 func (c *cuts) addList(list []*syntax.Stmt, at effect) {
 	for _, s := range slices.Backward(list) {
 		c.add(s, at)
-		at.hasRest = at.hasRest || !listed("true :", programOf(s))
+		at.hasRest = at.hasRest || !listed("true : return exit", programOf(s))
 	}
 }
 
@@ -82,6 +82,7 @@ func (c *cuts) addCommand(command syntax.Command, at effect) {
 			c.addList(branch.Then, at)
 		}
 	case *syntax.CaseClause:
+		c.addSubstitutions(n.Word, effect{isUnnoticed: true})
 		for _, item := range n.Items {
 			c.addList(item.Stmts, at)
 		}
@@ -112,12 +113,14 @@ func (c *cuts) addPipeline(pipeline []*syntax.Stmt, at effect) {
 	}
 }
 
-// addSubstitutions adds the outermost substitutions of a node. at is the effect of a failure in $(…).
+// addSubstitutions adds the outermost substitutions of a node. at is the effect of a failure in the last $(…), whose exit code replaces
+// those of the others.
 func (c *cuts) addSubstitutions(root syntax.Node, at effect) {
+	var commands []*syntax.CmdSubst
 	syntax.Walk(root, func(node syntax.Node) bool {
 		switch n := node.(type) {
 		case *syntax.CmdSubst:
-			c.addList(n.Stmts, at)
+			commands = append(commands, n)
 		case *syntax.ProcSubst:
 			c.addList(n.Stmts, effect{isUnnoticed: true})
 		default:
@@ -125,6 +128,10 @@ func (c *cuts) addSubstitutions(root syntax.Node, at effect) {
 		}
 		return false
 	})
+	for _, command := range slices.Backward(commands) {
+		c.addList(command.Stmts, at)
+		at = effect{isUnnoticed: true}
+	}
 }
 
 // testsWait reports whether a script tests or ignores the exit code of a wait for some process, as in wait $pid || true.

@@ -137,10 +137,10 @@ var stopsGrep = lazy.Regexp(`^(-[a-df-zA-Z]*[qml]|--(quiet|silent|max-count|file
 
 var (
 	quitOfSed = lazy.Regexp(`(^|[\d/;{]\s*)[qQ]\s*\d*\s*($|[;}\n])`)
-	exitOfAwk = lazy.Regexp(`\bexit\s*($|[;}\n\d(!])`)
+	exitOfAwk = lazy.Regexp(`\bexit\s*0?\s*($|[;}\n])`)
 )
 
-// stopsAwk reports whether a program for awk may exit before the end of its input.
+// stopsAwk reports whether a program for awk may exit with 0 before the end of its input.
 func stopsAwk(program string) bool {
 	beforeEnd, _, _ := strings.Cut(program, "END")
 	return exitOfAwk().MatchString(beforeEnd)

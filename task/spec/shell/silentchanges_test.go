@@ -54,6 +54,8 @@ func TestScriptsThatKeepTheirResultOrFailHaveNoSilentChange(t *testing.T) {
 		"if head -1 file | grep x; then a; fi",
 		"if big | grep -e query; then a; fi",
 		"big | head -1",
+		"if echo $x | awk '{exit !($1>0.5)}'; then a; fi",
+		"big | awk 'NF!=1 {exit 1}' || exit 3",
 		"if big | awk '/exit/{f=1} END{exit !f}'; then a; fi",
 		"if big | sed 's/a/q/;$q' | grep x; then a; fi",
 		"big | head -1 || true",
