@@ -19,7 +19,7 @@ import (
 )
 
 // judgeOutputs fails a success that has lost an output.
-func (a *attempt) judgeOutputs(_ *endpoint.Endpoint, o task.Outcome) task.Outcome {
+func (a *attempt) judgeOutputs(o task.Outcome) task.Outcome {
 	loss, isLost := a.lostOutput()
 	if !isLost || !a.succeeded(o) {
 		return o

@@ -51,7 +51,7 @@ func TestALostOutputFailsAStrictTask(t *testing.T) {
 func TestAnOutputWithoutAnAnswerIsNoFaultOfTheTask(t *testing.T) {
 	a := &attempt{record: &record{Strict: true}}
 	watchedBackend{attempt: a}.OutputRefused("n", task.Explain(task.ErrNoLeader))
-	if o := a.judgeOutputs(nil, task.Outcome{End: task.EndExited}); o.End != task.EndLeaseLost {
+	if o := a.judgeOutputs(task.Outcome{End: task.EndExited}); o.End != task.EndLeaseLost {
 		t.Errorf("%+v", o)
 	}
 }

@@ -46,6 +46,7 @@ func asLauncher(c *command.Call, folder string, arguments []string) *command.Cal
 	silent.OutTTY = false
 	silent.ErrTTY = false
 	call := *c
+	call.Path = "run" // errors begin with it
 	call.Machine = &machine
 	call.Input = &command.Input{Dir: folder}
 	call.Screen = &silent
