@@ -103,6 +103,14 @@ func (a *attempt) storeWatch() {
 	o.isStored = true
 }
 
+// stopStoring is called when the task has ended. Closing its endpoint does not wait for a request that is just failing, which would
+// otherwise write the file after the attempt's files were removed.
+func (o *outputWatch) stopStoring() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.file = ""
+}
+
 // lostOutput reports whether a task of a strict stage has lost an output so far.
 func (a *attempt) lostOutput() (_ outputLoss, isLost bool) {
 	o := &a.outputs

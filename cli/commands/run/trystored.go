@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"io"
+	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/report"
@@ -46,7 +47,7 @@ func asLauncher(c *command.Call, folder string, arguments []string) *command.Cal
 	silent.OutTTY = false
 	silent.ErrTTY = false
 	call := *c
-	call.Path = "run" // errors begin with it
+	call.Path = strings.TrimSuffix(c.Path, c.Command.Name) + "run" // errors and suggested commands begin with it
 	call.Machine = &machine
 	call.Input = &command.Input{Dir: folder}
 	call.Screen = &silent
