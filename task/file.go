@@ -14,7 +14,7 @@ import (
 // other file has a Size, and its content is stored separately on the machines' disks.
 type File struct {
 	Name string `json:"name"` // relative, with slashes; see BadFileName
-	Mode uint32 `json:"mode"` // permission bits
+	Mode uint32 `json:"mode"` // permission bits; see also IsFolder
 	Size int64  `json:"size,omitempty"`
 	Sum  Sum    `json:"sha256,omitempty"`
 	Data []byte `json:"data,omitempty"`

@@ -15,7 +15,9 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
-	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Strict || st.KeepsWritten })
+	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
+		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsImage
+	})
 }
 
 // LenientTerms are the values of a stage's keys under the lenient defaults, where they can differ from the strict ones.
@@ -31,6 +33,8 @@ func (s *Spec) Lenient() *Spec {
 	out.Stages = Map(s.Stages, func(st StageSpec) StageSpec {
 		st.Strict = false
 		st.KeepsWritten = false
+		st.WorkdirIsCallers = false
+		st.GuardsImage = false
 		if terms, isDisplaced := s.Displaced[st.Name]; isDisplaced {
 			st.Retry.Attempts = terms.Attempts
 			st.Lease = terms.Lease

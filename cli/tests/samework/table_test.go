@@ -35,7 +35,7 @@ func TestComparisonsFollowTheTable(t *testing.T) {
 
 func TestEveryStoredSettingCountsForTheDigest(t *testing.T) {
 	mayDiffer := map[string]bool{"Spec.Home": true, "Spec.Source": true, "Spec.Reader": true, "Spec.FromRun": true, "Spec.Recipe": true,
-		"StageSpec.Headings": true, "StageSpec.WorkdirMounts": true}
+		"StageSpec.Headings": true, "StageSpec.WorkdirMounts": true, "StageSpec.WorkdirIsCallers": true}
 	whole := wholeSpec(t)
 	for field, changed := range withEachFieldChanged(t) {
 		isStored := whole.Sum() != changed.Sum()
