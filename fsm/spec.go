@@ -347,7 +347,8 @@ func checkSchedule(sp *task.Spec) string {
 func checkFiles(sp *task.Spec, i int) string {
 	st := &sp.Stages[i]
 	unsent := func(f task.File) bool { return !validFile(f) || f.Size > 0 && f.Sum == "" }
-	unreachable := func(f task.File) bool { return !validFile(f) || f.Sum == "" && sp.Home.Offer == "" }
+	needsOffer := func(f task.File) bool { return f.Sum == "" && !f.IsFolder() }
+	unreachable := func(f task.File) bool { return !validFile(f) || needsOffer(f) && sp.Home.Offer == "" }
 	jobFileUnsent := i == 0 && slices.ContainsFunc(sp.Files, unsent) // the job's files are checked once
 	isNoDependency := func(name string) bool {
 		from := sp.Stage(name)

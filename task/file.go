@@ -154,7 +154,8 @@ func isWindowsPath(name string) bool {
 }
 
 // ShowFiles names the first file, and counts the others: "scene.blend and 41 more".
-func ShowFiles(files []File) string {
+func ShowFiles(entries []File) string {
+	files := OnlyFiles(entries)
 	switch len(files) {
 	case 0:
 		return "no file"
@@ -242,6 +243,32 @@ func (o OwnFiles) Fits(positions int) bool {
 		}
 	}
 	return true
+}
+
+// Without returns a copy that lacks some files, or o itself if it has none of them.
+func (o OwnFiles) Without(isRemoved func(File) bool) OwnFiles {
+	if !slices.ContainsFunc(o.Files, isRemoved) {
+		return o
+	}
+	var out OwnFiles
+	places := map[int]int{} // the new place of each file that stays
+	for old, f := range o.Files {
+		if !isRemoved(f) {
+			places[old] = len(out.Files)
+			out.Files = append(out.Files, f)
+		}
+	}
+	moved := func(match []int) []int {
+		rest := []int{}
+		for _, old := range match {
+			if place, stays := places[old]; stays {
+				rest = append(rest, place)
+			}
+		}
+		return rest
+	}
+	out.Patterns = Map(o.Patterns, func(p OwnPattern) OwnPattern { return OwnPattern{Matches: Map(p.Matches, moved), MatchOf: p.MatchOf} })
+	return out
 }
 
 // Sizes returns the bytes of the files at each position, or nil without patterns. A file that two patterns match counts twice.

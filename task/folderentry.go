@@ -2,8 +2,8 @@ package task
 
 import "slices"
 
-// A folder entry is a File that stands for a folder, as in a tar archive. A folder needs one if it is empty, or if it is an item. The
-// entry has the content of an empty file, so it is stored and sent like any file. Only the code that creates it on a disk tells them apart.
+// A folder entry is a File that stands for a folder, as in a tar archive. A folder needs one if it is empty, or if it is an item. An
+// input's entry needs no Sum, because nothing is fetched for it. A result's entry has EmptySum, and is stored like an empty file.
 
 // folderMode marks a folder entry in File.Mode. It has the value of S_IFDIR.
 const folderMode = 0o040000
@@ -14,7 +14,7 @@ const EmptySum Sum = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b78
 // FolderEntries is the feature of a job that has a folder entry among its input files.
 var FolderEntries = Feature{Key: "a folder as an item", Level: 16, Used: (*Spec).hasFolderEntries}
 
-// FolderEntry returns the entry for a folder with these permission bits. Like any File, it gets its Sum when it is stored.
+// FolderEntry returns the entry for a folder with these permission bits.
 func FolderEntry(name string, perm uint32) File {
 	return File{Name: name, Mode: folderMode | perm&0o777}
 }
@@ -30,6 +30,39 @@ func CountFiles(entries []File) (files, folders int) {
 		}
 	}
 	return len(entries) - folders, folders
+}
+
+// OnlyFiles returns the entries without those of folders. The result may be the list itself.
+func OnlyFiles(entries []File) []File {
+	if !slices.ContainsFunc(entries, File.IsFolder) {
+		return entries
+	}
+	files := slices.DeleteFunc(slices.Clone(entries), File.IsFolder)
+	if len(files) == 0 {
+		return nil
+	}
+	return files
+}
+
+// Exceeds reports whether the entries have more files than a limit allows, or more folders.
+func Exceeds(entries []File, limit int) bool {
+	files, folders := CountFiles(entries)
+	return max(files, folders) > limit
+}
+
+// withoutEmptyFolders returns a copy of the spec without the folder entries that are no items, or s itself if it has no entry.
+func (s *Spec) withoutEmptyFolders() *Spec {
+	if !s.hasFolderEntries() {
+		return s
+	}
+	out := *s
+	out.Files = OnlyFiles(s.Files)
+	out.Stages = Map(s.Stages, func(st StageSpec) StageSpec {
+		st.Files = OnlyFiles(st.Files)
+		st.OwnFiles = st.OwnFiles.Without(File.IsFolder)
+		return st
+	})
+	return &out
 }
 
 func (s *Spec) hasFolderEntries() bool { return slices.ContainsFunc(s.AllFiles(), File.IsFolder) }

@@ -16,7 +16,7 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
 	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
-		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsImage
+		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsImage || st.NeedsNewResults
 	})
 }
 
@@ -28,13 +28,15 @@ type LenientTerms struct {
 
 // Lenient returns a copy of a spec that was just loaded, with the lenient defaults.
 func (s *Spec) Lenient() *Spec {
-	out := *s
+	out := *s.withoutEmptyFolders()
 	out.Displaced = nil
-	out.Stages = Map(s.Stages, func(st StageSpec) StageSpec {
+	out.Stages = Map(out.Stages, func(st StageSpec) StageSpec {
 		st.Strict = false
 		st.KeepsWritten = false
 		st.WorkdirIsCallers = false
 		st.GuardsImage = false
+		st.NeedsNewResults = false
+		st.LiteralFiles = nil
 		if terms, isDisplaced := s.Displaced[st.Name]; isDisplaced {
 			st.Retry.Attempts = terms.Attempts
 			st.Lease = terms.Lease

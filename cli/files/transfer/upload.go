@@ -66,7 +66,7 @@ func send(ctx context.Context, c *command.Call, spec *task.Spec, all bool) error
 			for i, f := range list {
 				_, elsewhere := spec.Origin(f.Name)
 				all = all || elsewhere
-				if PathOf(spec, f.Name) != "" { // an offer has the files of one folder
+				if PathOf(spec, f.Name) != "" && !f.IsFolder() { // an offer has the files of one folder
 					items, offer.Names = append(items, &list[i]), append(offer.Names, f.Name)
 				}
 			}

@@ -98,6 +98,9 @@ func writePrivate(dir string, f task.File) error {
 		return err
 	}
 	defer func() { _ = root.Close() }()
+	if f.IsFolder() {
+		return createFolder(root, f)
+	}
 	return cmp.Or(createFile(root, f.Name, f.Data, modeOf(f)), unlessRefused(root.Chtimes(f.Name, f.Date(), f.Date())))
 }
 
@@ -142,6 +145,9 @@ func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
 		return done, err
 	}
 	defer func() { _ = root.Close() }()
+	if f.IsFolder() {
+		return done, createFolder(root, f)
+	}
 	have := sameContent(root, f)
 	if have != nil && have.Mode().Perm() == modeOf(f) && files.OwnedByUs(have) {
 		return done, nil
@@ -175,6 +181,9 @@ func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
 	}
 	return done, nil
 }
+
+// createFolder creates the folder of a folder entry, unless it exists. Its owner must be able to fill and remove it.
+func createFolder(root *os.Root, f task.File) error { return root.MkdirAll(f.Name, modeOf(f)|0o700) }
 
 // createFile always creates a new file. In a folder that everybody can write to, an existing file could belong to another user, who could
 // then change what this command runs.

@@ -83,9 +83,9 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	if err := c.Fetch(ctx, &Workspace{Ref: w.Ref, Fence: w.Fence, Dir: incoming, Owner: w.Owner, OnlyItem: &position}); err != nil {
 		return nil, err
 	}
-	var names []string
+	var names []string // of the files, and of the folders that the directory lacks
 	err = fs.WalkDir(os.DirFS(incoming), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
+		if err == nil && (!e.IsDir() || !w.Has(name)) {
 			names = append(names, name)
 		}
 		return err
@@ -93,7 +93,11 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	if err != nil {
 		return nil, err
 	}
-	borrowed = slices.DeleteFunc(slices.Clone(names), w.Has)
+	isFolder := func(name string) bool {
+		info, err := os.Lstat(filepath.Join(incoming, name))
+		return err == nil && info.IsDir()
+	}
+	borrowed = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return w.Has(name) || isFolder(name) })
 	for _, top := range slices.Compact(task.Map(names, w.withMissingFolders)) {
 		dir, err := w.OpenFile(path.Dir(top))
 		if err == nil {

@@ -52,7 +52,7 @@ func (p *packageFiles) byDispensability() []string {
 
 // isWithinLimits reports whether a job can have its files, once they are embedded or have their checksums.
 func isWithinLimits(spec *task.Spec) bool {
-	if len(spec.AllFiles()) > task.MaxFiles {
+	if task.Exceeds(spec.AllFiles(), task.MaxFiles) {
 		return false
 	}
 	const sumBytes = len(`,"sha256":""`) + 64
@@ -76,26 +76,6 @@ func removeFiles(spec *task.Spec, isRemoved func(name string) bool) {
 		st := &spec.Stages[i]
 		st.Files = slices.DeleteFunc(st.Files, isRemovedFile)
 		st.SetupFiles = slices.DeleteFunc(st.SetupFiles, isRemoved)
-		removeOwnFiles(&st.OwnFiles, isRemoved)
-	}
-}
-
-func removeOwnFiles(own *task.OwnFiles, isRemoved func(name string) bool) {
-	const gone = -1
-	var kept []task.File
-	places := make([]int, len(own.Files))
-	for i, f := range own.Files {
-		places[i] = gone
-		if !isRemoved(f.Name) {
-			places[i] = len(kept)
-			kept = append(kept, f)
-		}
-	}
-	own.Files = kept
-	for _, p := range own.Patterns {
-		for i, match := range p.Matches {
-			moved := task.Map(match, func(place int) int { return places[place] })
-			p.Matches[i] = slices.DeleteFunc(moved, func(place int) bool { return place == gone })
-		}
+		st.OwnFiles = st.OwnFiles.Without(isRemovedFile)
 	}
 }

@@ -24,8 +24,12 @@ func (c *checker) allFiles(spec *task.Spec) {
 	if inside > task.MaxFilesBytes {
 		c.report(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use "+paste.Command("lanjobs submit")+", which uploads large files separately", "files")
 	}
-	if len(all) > task.MaxFiles {
-		c.report(fmt.Sprintf("the job sends %d files, more than %d", len(all), task.MaxFiles), "put them into archives, or on a shared folder (workdir)", "files", "shards.files")
+	const wayOut = "put them into archives, or on a shared folder (workdir)"
+	switch files, folders := task.CountFiles(all); {
+	case files > task.MaxFiles:
+		c.report(fmt.Sprintf("the job sends %d files, more than %d", files, task.MaxFiles), wayOut, "files", "shards.files")
+	case folders > task.MaxFiles:
+		c.report(fmt.Sprintf("the job sends %d empty folders, more than %d", folders, task.MaxFiles), wayOut, "files", "shards.files")
 	}
 }
 
@@ -38,16 +42,17 @@ func (c *checker) files(field string, files []task.File) {
 		hasBadSize := f.Size < 0 || f.Size > task.MaxFileSize
 		isEmbeddedAndStored := f.Size > 0 && len(f.Data) > 0
 		hasBadSum := f.Sum != "" && !f.Sum.Valid()
+		isFolderEntry := f.Mode == task.FolderEntry(f.Name, f.Mode).Mode && f.Size == 0 && len(f.Data) == 0
 		switch bad := task.BadFileName(f.Name); {
 		case bad != "":
 			say(bad)
-		case f.Mode > 0o777:
+		case f.Mode > 0o777 && !isFolderEntry:
 			say(fmt.Sprintf("has the invalid file mode 0%o", f.Mode))
 		case hasBadSize || isEmbeddedAndStored || hasBadSum:
 			say("has an invalid size or SHA-256")
 		case i > 0 && files[i-1].Name >= f.Name:
 			c.report(field+" are not sorted, or one appears twice", "", field)
-		case i > 0 && strings.HasPrefix(f.Name, files[i-1].Name+"/"):
+		case i > 0 && !files[i-1].IsFolder() && strings.HasPrefix(f.Name, files[i-1].Name+"/"):
 			say("makes " + names.Quote(files[i-1].Name) + " both a file and a directory")
 		}
 	}
