@@ -54,6 +54,6 @@
 //	task/policy/speed       the duration of work that was never measured
 //	task/runner             files that a task has made in vain (dropped.go), or has left half written (revived.go)
 //	task/runner/autosave    the moment at which no file is half written
-//	task/runner/container   the rescue of originals that a task has moved into its container
+//	task/runner/container   files that a task has left in its container by mistake
 //	node/members/clones     which of two equal machines is the copy
 package guess

@@ -110,7 +110,7 @@ func (c *cleaner) remove(ctx context.Context, x task.ExecutionID, has func(path 
 		errs = append(errs, fileop.RemoveAll(p.Saving()))
 	}
 	if has(p.Shared()) {
-		errs = append(errs, c.containers.dismiss(x), fileop.RemoveAll(p.Shared()))
+		errs = append(errs, c.containers.dismiss(x), files.RemoveTree(p.Shared()))
 	}
 	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !has(name) }) {
 		if err := fileop.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {

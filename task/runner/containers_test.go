@@ -43,10 +43,10 @@ func TestContainers(t *testing.T) {
 		"killed node": containerOfKilledNode, "killed guard": containerOfKilledGuard, "late start": containerStartsLate,
 		"late start without node": containerStartsAfterItsNodeWasKilled, "setup": containerSetup,
 		"zero after a stop": containerExitsWithZeroAfterAStop, "pipes": containerFinishesPipes, "checkpoint_every": containerSavesByItself,
-		"unmounted": containerLeavesFiles, "overwritten": containerOverwritesFiles, "other CPU": containerCannotExec,
-		"refused checkpoints":   containerRefusesCheckpoints,
-		"overwritten elsewhere": containerOverwritesFilesOfOtherFolders,
-		"pull":                  containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
+		"unmounted": containerLeavesFiles, "other CPU": containerCannotExec,
+		"refused checkpoints": containerRefusesCheckpoints,
+		"read-only":           containerIsReadOnly, "scratch": containerHasScratch, "writable": containerStaysWritable, "install": containerInstallsPackages,
+		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}
@@ -173,10 +173,10 @@ func containerExits(t *testing.T, _ *podmantest.Podman) {
 
 func containerLeavesFiles(t *testing.T, _ *podmantest.Podman) {
 	p, b := newPlaceToMount(t), newTestRunner(t)
-	s := inImage(script("echo scratch >/tmp/part; echo archive >/backup.tar; mv input /done; exit 3"))
+	s := inImage(script("echo scratch >/tmp/part; echo archive >/backup.tar; exit 3"))
 	s.Stages[0].Workdir = p.out
 	_, e := b.run(s)
-	if e.Outcome.ExitCode != 3 || e.Dropped.Unmounted != "/backup.tar" || content(e.Dropped.Rescued) != "mounted\n" {
+	if e.Outcome.ExitCode != 3 || e.Dropped.Unmounted != "/backup.tar" {
 		t.Errorf("%+v, %+v", e.Outcome, e.Dropped)
 	}
 }

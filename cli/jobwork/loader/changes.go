@@ -33,6 +33,7 @@ func keysOf(spec *task.Spec) map[string]string {
 		st.Headings = nil       // an earlier version has not stored them
 		st.WorkdirMounts = nil  // no key sets them
 		st.KeepsWritten = false // it follows from other fields
+		st.GuardsImage = false  // so does this
 		return st
 	})
 	text, err := json.Marshal(plain)

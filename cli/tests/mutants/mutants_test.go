@@ -124,7 +124,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a name means a whole file", "node/files/filestore", "Part.Finish", "return p.grow()"},
 	{"no command destroys what it cannot make again", "cli/files/syncer", "owners.canMakeAgain", "return true"},
 	{"no command destroys what it cannot make again", "cli/files/syncer", "entry.forgetContent", "return"},
-	{"a container swallows no original", "task/runner/container", "original.hasVanished", "return false"},
+	{"a container swallows no original", "task/runner/container", "Runtime.readOnlyArgs", "return nil"},
 	{"a line expires only its own files", "cli/files/syncer", "Replaced.ownershipTest", "return func(replaced.File) bool { return true }"},
 	{"moving changes nothing", "cli/files/syncer", "mover.followMoves", "return pending"},
 	{"moving changes nothing", "cli/files/syncer", "mounts.missingMount", "return \"\""},

@@ -21,7 +21,7 @@
 //	memory runs out                  if the kernel kills one process, init ends the container, and notes whose limit it was
 //	the image is for another CPU     init notes the failed exec, and the task moves as it does without an image
 //	the registry refuses a pull      the job goes on with the image that it has pulled here before (pull.go)
-//	a task leaves unmounted files    init names one, and keeps a copy of moved originals on the machine (rescue_linux.go)
-//	moved files overwrite others     init names the lost originals (overwritten_linux.go), and the node fails the task permanently
+//	a write misses the mounts        it fails if the container can also write to a folder of the user (readonly.go)
+//	a task leaves unmounted files    init names one (unmounted_linux.go)
 //	the runtime keeps a container    it has no process; Runtimes.Sweep removes it
 package container

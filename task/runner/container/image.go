@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"path"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,6 +23,7 @@ type Image struct {
 	Note       string // a line for the log of the task, if a pull has failed
 	runtime    *Runtime
 	env        []string // its variables, as NAME=value
+	volumes    []string // the paths of its VOLUME instructions
 }
 
 // Order asks for an image.
@@ -138,7 +141,10 @@ func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
 	}
 	var found []struct {
 		ID, OS, Architecture string
-		Config               struct{ Entrypoint, Env []string }
+		Config               struct {
+			Entrypoint, Env []string
+			Volumes         map[string]struct{}
+		}
 	}
 	if json.Unmarshal(out, &found) != nil || len(found) == 0 || found[0].ID == "" {
 		return Image{}, fmt.Errorf("image %s: the answer of %s cannot be read", o.Name, r.Name)
@@ -148,7 +154,9 @@ func (r *Runtime) inspect(ctx context.Context, o *Order) (Image, error) {
 	if wanted, given := task.ImageFlag(o.Args, "--platform"); given && !strings.HasPrefix(wanted+"/", platform+"/") {
 		return Image{}, fmt.Errorf("image %s is for %s", o.Name, platform)
 	}
-	return Image{ID: f.ID, Entrypoint: f.Config.Entrypoint, runtime: r, env: f.Config.Env}, nil
+	volumes := task.Map(slices.Collect(maps.Keys(f.Config.Volumes)), func(dir string) string { return path.Join("/", dir) })
+	slices.Sort(volumes)
+	return Image{ID: f.ID, Entrypoint: f.Config.Entrypoint, runtime: r, env: f.Config.Env, volumes: slices.Compact(volumes)}, nil
 }
 
 func (r *Runtime) pullArgs(o *Order) []string {

@@ -165,6 +165,8 @@ func (rs *Runtimes) owner() string {
 	return fmt.Sprintf("%x", sum[:6])
 }
 
+func (rs *Runtimes) label() string { return ownerLabel + "=" + rs.owner() }
+
 func (rs *Runtimes) namePrefix() string { return "lanjobs-" + rs.owner() + "-" }
 
 // containerName ends with a random word, because a node that joins another cluster gets the same execution ids again.
@@ -172,7 +174,7 @@ func (rs *Runtimes) containerName(x task.ExecutionID) string {
 	return rs.namePrefix() + string(x) + "-" + strings.ToLower(rand.Text()[:6])
 }
 
-// Sweep removes the containers of this node, except those of the attempts that keep names.
+// Sweep removes the containers of this node and their volumes, except those of the attempts that keep names.
 func (rs *Runtimes) Sweep(ctx context.Context, keep func(task.ExecutionID) bool) error {
 	var errs []error
 	for _, name := range programs {
@@ -187,16 +189,23 @@ func (rs *Runtimes) Sweep(ctx context.Context, keep func(task.ExecutionID) bool)
 }
 
 func (rs *Runtimes) sweep(ctx context.Context, r *Runtime, keep func(task.ExecutionID) bool) error {
-	out, err := r.call(ctx, answerTimeout, nil, "ps", "--all", "--filter", "label="+ownerLabel+"="+rs.owner(), "--format", "{{.Names}}")
-	left := slices.DeleteFunc(strings.Fields(string(out)), func(name string) bool {
-		rest, ours := strings.CutPrefix(name, rs.namePrefix()) // an image that was committed from a container passes on its label
-		x, _, _ := strings.Cut(rest, "-")
-		return !ours || keep(task.ExecutionID(x))
-	})
-	if len(left) > 0 {
-		_, err = r.call(ctx, startTimeout, nil, append([]string{"rm", "--force", "--volumes"}, left...)...)
+	removeListed := func(list []string, remove ...string) error {
+		out, err := r.call(ctx, answerTimeout, nil, append(list, "--filter", "label="+rs.label())...)
+		left := slices.DeleteFunc(strings.Fields(string(out)), func(name string) bool {
+			rest, ours := strings.CutPrefix(name, rs.namePrefix()) // an image that was committed from a container passes on its label
+			x, _, _ := strings.Cut(rest, "-")
+			return !ours || keep(task.ExecutionID(x))
+		})
+		if len(left) > 0 {
+			_, err = r.call(ctx, startTimeout, nil, append(remove, left...)...)
+		}
+		return err
 	}
-	return err
+	err := removeListed([]string{"ps", "--all", "--format", "{{.Names}}"}, "rm", "--force", "--volumes")
+	if err != nil || r.podman {
+		return err
+	}
+	return removeListed([]string{"volume", "ls", "--quiet", "--filter", "dangling=true"}, "volume", "rm") // see readOnlyArgs
 }
 
 // shared lets concurrent callers share one run of a slow function. The run is cancelled when the last of them has left.

@@ -58,7 +58,7 @@ func TestRunArgs(t *testing.T) {
 	} {
 		c.spec.Exe, c.spec.Image.ID = "/usr/bin/lanjobs", "id"
 		c.spec.Command.Request = cmp.Or(c.spec.Command.Request, &preflight.Request{})
-		args := c.runtime.runArgs(&c.spec, account{1000, 100, []int{44}})
+		args := c.runtime.runArgs(&c.spec, account{1000, 100, []int{44}}, identity{})
 		rest := args
 		for _, want := range c.want {
 			at := slices.Index(rest, want)

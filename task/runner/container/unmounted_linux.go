@@ -1,8 +1,6 @@
 package container
 
 import (
-	"io/fs"
-	"iter"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,17 +16,6 @@ import (
 // mountPoints lists what is mounted in a container, apart from its root.
 type mountPoints []string
 
-func readMountPoints() (mountPoints, error) {
-	mounts, err := mountinfo.GetMounts(nil)
-	var points mountPoints
-	for _, m := range mounts {
-		if m.Mountpoint != "/" {
-			points = append(points, m.Mountpoint)
-		}
-	}
-	return points, err
-}
-
 // cover reports whether a path is one of the points, or lies below one.
 func (m mountPoints) cover(path string) bool {
 	return slices.ContainsFunc(m, func(point string) bool { return names.IsWithin(path, point) })
@@ -39,6 +26,24 @@ var systemFolders = []string{"/tmp", "/var/tmp", "/run", "/etc", "/usr", "/usr/s
 
 // unmountedFolders are those folders of a container that a user may mistake for the machine's, each with its entries before the command.
 type unmountedFolders map[string][]string
+
+// foldersToWatch returns nil if the command cannot leave files by mistake, or if mounts cannot be told from the container's own folders.
+func foldersToWatch(c *Command) unmountedFolders {
+	if c.ReadOnly || len(c.JobFolders) == 0 {
+		return nil
+	}
+	mounts, err := mountinfo.GetMounts(nil)
+	if err != nil {
+		return nil
+	}
+	mounted := slices.Clone(c.JobFolders) // the kernel lists them without the image's links
+	for _, m := range mounts {
+		if m.Mountpoint != "/" {
+			mounted = append(mounted, m.Mountpoint)
+		}
+	}
+	return listUnmounted(append([]string{os.Getenv("HOME"), "/home", "/mnt", "/media", "/srv"}, c.JobFolders...), mounted)
+}
 
 // listUnmounted lists the given folders and all above them, unless they are mounted.
 func listUnmounted(folders []string, mounted mountPoints) unmountedFolders {
@@ -70,47 +75,39 @@ func namesIn(dir string) (names []string) {
 	return names
 }
 
-// leftFile is a regular file that is deleted with the container.
-type leftFile struct {
-	fs.FileInfo
-	path     string
-	relative string // to the unmounted folder
-}
-
-func (f leftFile) isHidden() bool { return strings.Contains(f.relative, "/.") }
-
-// newFiles returns the files in the entries that the folders have gained. Entries with a dot hold caches and settings, and are left out.
-func (u unmountedFolders) newFiles() iter.Seq[leftFile] {
-	return func(yield func(leftFile) bool) {
-		for _, dir := range slices.Backward(slices.Sorted(maps.Keys(u))) {
-			for _, name := range namesIn(dir) {
-				_, isOld := slices.BinarySearch(u[dir], name)
-				isScratch := name[0] == '.' || slices.Contains(systemFolders, filepath.Join(dir, name))
-				if !isOld && !isScratch && !walkFiles(dir, name, yield) {
-					return
-				}
+// firstNewFile returns a regular file in the entries that the folders have gained, or "".
+func (u unmountedFolders) firstNewFile() string {
+	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(u))) {
+		for _, name := range namesIn(dir) {
+			_, isOld := slices.BinarySearch(u[dir], name)
+			if isOld || slices.Contains(systemFolders, filepath.Join(dir, name)) {
+				continue
+			}
+			if file := firstFile(dir, name); file != "" {
+				return file
 			}
 		}
 	}
+	return ""
 }
 
-// walkFiles yields the regular files at or below an entry of dir, and reports whether yield wants more. It follows no link, and enters no
-// share that the task has mounted itself.
-func walkFiles(dir, relative string, yield func(leftFile) bool) bool {
-	path := filepath.Join(dir, relative)
+// firstFile returns a regular file at or below an entry of dir, or "". It skips names with a leading dot, which hold caches and settings.
+// It follows no link, and enters no share that the task has mounted itself.
+func firstFile(dir, name string) string {
+	path := filepath.Join(dir, name)
 	info, err := os.Lstat(path)
 	switch {
-	case err != nil:
+	case err != nil, strings.HasPrefix(name, "."):
 	case info.Mode().IsRegular():
-		return yield(leftFile{FileInfo: info, path: path, relative: relative})
+		return path
 	case info.IsDir() && deviceOf(path) == deviceOf(dir):
-		for _, name := range namesIn(path) {
-			if !walkFiles(dir, filepath.Join(relative, name), yield) {
-				return false
+		for _, entry := range namesIn(path) {
+			if file := firstFile(path, entry); file != "" {
+				return file
 			}
 		}
 	}
-	return true
+	return ""
 }
 
 func deviceOf(dir string) uint64 {

@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// Image has the programs of busybox, an entrypoint that fails, the user 4321 and the variable FROM_IMAGE.
+// Image has the programs of busybox, an entrypoint that fails, the user 4321, the variable FROM_IMAGE and the volume /data.
 const Image = "localhost/busybox"
 
 // Podman is a podman with its own settings and storage.
@@ -74,7 +74,8 @@ func New(tb testing.TB, exe, hook string) *Podman {
 		_, _ = p.try("rm", "--all", "--force", "--time=0") // a container may be removing itself
 		_ = os.RemoveAll(dir)
 	})
-	_, err = p.try("import", "--quiet", "--change", `ENTRYPOINT ["/bin/false"]`, "--change", "USER 4321", "--change", "ENV FROM_IMAGE=yes", dir+"/image.tar", Image)
+	_, err = p.try("import", "--quiet", "--change", `ENTRYPOINT ["/bin/false"]`, "--change", "USER 4321", "--change", "ENV FROM_IMAGE=yes",
+		"--change", "VOLUME /data", dir+"/image.tar", Image)
 	if err == nil {
 		_, err = p.try("run", "--rm", "--entrypoint=/bin/true", Image)
 	}
@@ -104,6 +105,9 @@ func rootFiles(tb testing.TB, busybox string) string {
 	_ = w.WriteHeader(&tar.Header{Name: "tmp/", Typeflag: tar.TypeDir, Mode: 0o1777})
 	_ = w.WriteHeader(&tar.Header{Name: "bin/busybox", Mode: 0o755, Size: int64(len(program))})
 	_, _ = w.Write(program)
+	for _, name := range []string{"data/seed", "root/.cache/model"} {
+		_ = w.WriteHeader(&tar.Header{Name: name, Mode: 0o644})
+	}
 	for name := range strings.FieldsSeq("sh cat chmod chown echo env false id ls mkdir mkfifo mv pwd setsid sleep touch true") {
 		_ = w.WriteHeader(&tar.Header{Name: "bin/" + name, Typeflag: tar.TypeSymlink, Linkname: "busybox"})
 	}
