@@ -12,8 +12,9 @@ import (
 // This file has the node's part in task.StageSpec.GuardsImage.
 
 // readOnlyHint follows every failure in a read-only container. Programs report a refused write in too many ways to recognise it.
-const readOnlyHint = "its container is read-only outside the mounted folders and $TMPDIR. If that is the cause, add the folder to placement.paths, " +
-	"install packages into $LANJOBS_SETUP_DIR in setup, or add --read-only=false to image_args, as in --set 'image_args=[--read-only=false]'"
+// An attached command finds the hint by its flag.
+const readOnlyHint = "its container can write only to its mounts and $TMPDIR. If that is the cause, use placement.paths or setup, " +
+	"or add --read-only=false to image_args, as in --set 'image_args=[--read-only=false]'"
 
 // explainReadOnly adds readOnlyHint to the outcome of a command that has failed.
 func explainReadOnly(o task.Outcome) task.Outcome {

@@ -71,8 +71,11 @@ func failureOf(job *apitype.JobView, shard *apitype.ShardView, goos string) *exi
 	}
 	last := &shard.History[len(shard.History)-1]
 	detail := exit.Sentence(fmt.Sprintf("%s %s failed on %s: %s", job.Name, job.ID, last.NodeName, screen.OneLine(apitype.NameSignal(last.Reason))))
+	hasExited := last.ExitCode != nil && *last.ExitCode != 0 && !hasBadOutputFile(last)
 	switch end := task.End(last.State); {
-	case last.ExitCode != nil && *last.ExitCode != 0 && !hasBadOutputFile(last):
+	case hasExited && hasReadOnlyHint(last): // the program's own error cannot name the fix
+		return ProgramError(*last.ExitCode, detail)
+	case hasExited:
 		return exitOf(*last.ExitCode, detail, goos)
 	case end == task.EndTimeout:
 		return ProgramError(TimedOut, detail)
@@ -96,6 +99,11 @@ func exitOf(code int, detail, goos string) *exit.Error {
 // hasBadOutputFile reports whether the exit code of an attempt is the one that its node gives to a success with an invalid LANJOBS_OUTPUT.
 func hasBadOutputFile(a *apitype.AttemptView) bool {
 	return *a.ExitCode == task.DataError && strings.Contains(a.Reason, "LANJOBS_OUTPUT")
+}
+
+// hasReadOnlyHint reports whether an attempt has failed in a container that lanjobs has made read-only.
+func hasReadOnlyHint(a *apitype.AttemptView) bool {
+	return strings.Contains(a.Reason, "--read-only=false")
 }
 
 // lacksFolder reports whether an attempt has not started for lack of its working directory, which says nothing about the program.
