@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"encoding/json"
 	"slices"
 
 	"lanjobs/task"
@@ -22,6 +23,47 @@ func (j *Job) queueCost() int {
 func (j *Job) IsIdleLauncher() bool {
 	_, hasChild := j.stateIndex(task.ChildKey)
 	return j.State == task.JobSucceeded && j.Spec.IsLauncher() && !hasChild
+}
+
+// openItemsLevel is the level from which a launcher with open items starts no followers.
+const openItemsLevel = 16
+
+// startsFollowers reports whether the success of a job starts the schedules that follow it. A follower may delete the sources of a launcher, so a
+// launcher starts none while an item waits, has failed or is in doubt. An idle launcher starts them only if it is the first to find none open.
+func (s *State) startsFollowers(j *Job) bool {
+	hasOpen, isCounted := j.hasOpenItems()
+	if !isCounted || s.Nodes.Level() < openItemsLevel {
+		return !j.IsIdleLauncher()
+	}
+	return !hasOpen && (!j.IsIdleLauncher() || s.hadOpenItemsBefore(j))
+}
+
+// hasOpenItems reports whether a launcher has counted an item that is not up to date, and whether it has stored any counts.
+func (j *Job) hasOpenItems() (hasOpen, isCounted bool) {
+	var counts task.FileCounts
+	text, _ := j.StateValue(task.CountsKey)
+	if !j.Spec.IsLauncher() || json.Unmarshal(text, &counts) != nil {
+		return false, false
+	}
+	return counts.Waiting+counts.Failed+counts.Doubtful > 0, true
+}
+
+// hadOpenItemsBefore reports whether the latest other run of a launcher's schedule that has ended with counts has left open items.
+func (s *State) hadOpenItemsBefore(launcher *Job) bool {
+	sc := s.Schedules.Get(launcher.Schedule)
+	if sc == nil {
+		return false
+	}
+	for _, id := range slices.Backward(sc.Recent) {
+		run := s.Jobs.Get(id)
+		if run == nil || id == launcher.ID || !run.State.Final() {
+			continue
+		}
+		if hasOpen, isCounted := run.hasOpenItems(); isCounted {
+			return hasOpen
+		}
+	}
+	return false
 }
 
 // SubmitterOf returns the user on whose behalf a job runs, in the format of Job.By. For a launcher's child that is the launcher's submitter,

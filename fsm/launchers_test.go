@@ -102,3 +102,25 @@ func (w laterWork) launcher() {
 	w.end(launch("jidle2"), task.Outcome{End: task.EndExited})
 	w.must(childOf(task.Parent{Job: "jlauncher", Fence: launch("jlauncher").Fence}, "jchild"), &CancelJob{Job: "jlauncher"})
 }
+
+func TestLauncherWithOpenItemsStartsNoFollower(t *testing.T) {
+	for _, open := range []string{`{"waiting":1}`, `{"failed":1}`, `{"doubtful":1}`} {
+		l := withLauncher(t)
+		l.ok(0, after("cleanup", "line", task.OverlapAllow))
+		run := func(id, counts string, hasWork bool) {
+			p := l.launch(id)
+			if hasWork {
+				l.ok(0, childOf(p, id+"-work"))
+				l.run(task.JobID(id + "-work"))
+			}
+			l.ok(0, &PutState{Ref: task.ShardRef{Job: p.Job}, Fence: p.Fence, Key: task.CountsKey, Value: []byte(counts)})
+			l.ok(0, exit(id, 0, 0, p.Fence, 0))
+		}
+		run("busy", open, true)
+		run("idle", open, false)
+		l.wantRuns("cleanup")
+		run("settled", `{"done":1}`, false)
+		run("later", `{"done":1}`, false)
+		l.wantRuns("cleanup", "settled")
+	}
+}

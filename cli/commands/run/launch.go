@@ -138,7 +138,7 @@ func (l *launcher) notePlan(ctx context.Context, f *syncer.Folder, p *syncer.Pla
 }
 
 // noteSummary stores the counts of a folder after its work. The alerts about failed files and results in doubt read those of the latest
-// successful run, so a run must not succeed without them.
+// successful run, and the ledger starts no job with "after" while they show open items. So a run must not succeed without them.
 func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
 	if l == nil {
 		return nil
@@ -149,8 +149,12 @@ func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
 	if l.plan != nil {
 		l.noteWaiting(ctx, waitingFiles(l.plan.With(syncer.Wait)))
 	}
-	err := l.count(ctx, task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}, sum.Replaced)
-	if err != nil {
+	counts := task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}
+	if sum.IsMixed { // any result may come from the earlier inputs
+		counts.Waiting += counts.Done
+		counts.Done = 0
+	}
+	if err := l.count(ctx, counts, sum.Replaced); err != nil {
 		return fmt.Errorf("the results are in place, but the cluster cannot store how many files have failed: %w", err)
 	}
 	return nil

@@ -29,26 +29,22 @@ func nounOf(s *series.Series) string {
 }
 
 // saySummary ends a run. Scripts read its last line. changed has the inputs of all items that have changed during the run.
-func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncer.Summary, changed []string) {
+func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncSummary, changed []string) {
 	const shownGrown = 20
 	r := e.call.Report
 	if s.Collection != nil && len(p.Grown) > 0 {
 		r.Note("lanjobs: these videos became larger: %s. Keep their originals instead, or raise crf.",
 			wording.FirstFew(task.Map(p.Grown, task.ShowFile), shownGrown, ", "))
 	}
-	doubts := p.Doubts()
-	if len(doubts) > 0 {
-		e.sayDoubts(s, doubts)
-		e.saySettling(doubts, sum.Failed+sum.Waiting > 0)
-	}
-	isInDoubt := len(doubts) > 0 || len(changed) > 0 || sum.IsMixed
-	outcome := report.Outcome{End: ".", IsWarning: isInDoubt || e.hasFailed(sum)}
+	e.sayDoubts(s, p.Doubts())
+	e.saySettling(p)
+	outcome := report.Outcome{End: ".", IsWarning: !sum.IsUpToDate()}
 	if s.Collection != nil {
-		outcome.Text = "lanjobs: " + s.Collection.Summary(sum, len(p.Grown))
+		outcome.Text = "lanjobs: " + s.Collection.Summary(sum.Summary, len(p.Grown))
 	} else {
 		outcome.Text = fmt.Sprintf("lanjobs: %s up to date%s%s%s%s", wording.Count(sum.Done, nounOf(s)), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
-		outcome.End += screen.Optional(" %s", caveatOf(s, sum, changed))
+		outcome.End += screen.Optional(" %s", caveatOf(s, sum.Summary, changed))
 	}
 	r.CountsDelivered()
 	r.Outcome(outcome)

@@ -31,15 +31,19 @@ type rowPrinter struct {
 	shown    bool // a single command has run, and its output was printed as it came
 }
 
-// newRowPrinter returns nil if the line prints only what its tasks print now. A single command always prints its answer, or its second run
-// would empty the file behind a >.
-func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
-	o := e.request.Output
+// printsAllRows reports whether the command also prints the output of the rows that are up to date. A single command always prints its answer, or
+// its second run would empty the file behind a >.
+func (e *Executor) printsAllRows(s *series.Series) bool {
 	isSingleCommand := s.IsSingle() && e.launcher == nil
-	printsAll := e.keepsOrder() || o.Table || isSingleCommand
-	if s.Rows == nil || !printsAll {
+	return s.Rows != nil && (e.keepsOrder() || e.request.Output.Table || isSingleCommand)
+}
+
+// newRowPrinter returns nil if the command prints only what its tasks print now.
+func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
+	if !e.printsAllRows(s) {
 		return nil
 	}
+	o := e.request.Output
 	p := &rowPrinter{executor: e, series: s, buffer: make([]byte, 64<<10)}
 	p.out = bufio.NewWriterSize(writerFunc(p.write), 64<<10)
 	if o.Table || o.Records {

@@ -13,7 +13,7 @@ type Action int
 // The values of Action.
 const (
 	Keep     Action = iota // its results are up to date
-	Adopt                  // no manifest lists its results, but they exist and are as new as the source
+	Adopt                  // no manifest lists its results, but they exist and are as new as the source, and something vouches for them
 	Start                  // it runs
 	Continue               // a job of an earlier run has the item; its results are collected
 	Wait                   // it is still being written
@@ -37,6 +37,7 @@ type facts struct {
 	isAlwaysDue          bool // as in Line
 	inputsUncertain      bool // its task may have read other inputs than the manifest says
 	wasMadeOutside       bool // a job that the manifest does not know has made a result
+	isUnvouched          bool // its results exist, but nothing shows that they are whole
 	results              []destination
 }
 
@@ -54,6 +55,9 @@ type destination struct {
 // reasonWorkChanged is the reason shown for an item whose work digest differs from the recorded one.
 const reasonWorkChanged = "the command, a parameter or a sent file has changed"
 
+// reasonUnvouched is the reason shown for an item with facts.isUnvouched.
+const reasonUnvouched = "its result exists, but lanjobs has no record of making it, so it may be incomplete. To make it again, add --force"
+
 // decide returns the action for an item, and the reason to show to the user. It is a pure function.
 func decide(x facts, force, retryFailed bool) (Action, string) {
 	same := x.sameSource && x.sameWork
@@ -67,10 +71,12 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	case x.redo, x.isAlwaysDue:
 	case same && x.state == stateDone && x.complete && !x.lacksOutput, x.alreadyApplied:
 		return Keep, ""
-	case unrecorded && adoptable && !x.lacksOutput:
+	case unrecorded && adoptable && !x.lacksOutput && !x.isUnvouched:
 		return Adopt, ""
 	case same && x.state == stateFailed && !retryFailed:
 		return Skip, "it has failed before"
+	case x.isUnvouched && !force:
+		return Refuse, reasonUnvouched
 	}
 	for _, r := range x.results {
 		if why := r.obstacle(force); why != "" {
@@ -84,6 +90,8 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		return Start, "its inputs are not known"
 	case x.wasMadeOutside:
 		return Start, "an earlier job has made its result with another command or from other inputs, or has left it in doubt"
+	case x.isUnvouched:
+		return Start, "lanjobs has no record of making its result"
 	case x.inputsUncertain:
 		return Start, "its last task may have read other inputs"
 	case x.state == stateNew:

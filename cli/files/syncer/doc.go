@@ -8,8 +8,8 @@
 //	item       a source file, or a row of a list
 //	work       the cache key: a digest of the command and of the files that all tasks get
 //	manifest   the append-only file with one entry for each item; messages and the manual call it the record
-//	adopt      to accept an existing file as a result without running anything
-//	in place   a result replaces its own source; a second pass does so to a file that is such a result already
+//	adopt      to accept an existing file as a result without running anything; a receipt, a Checker or the user must vouch for it
+//	in place   a result replaces its own source; a second pass does so to a file that is such a result already, and needs consent
 //	doubt      a reason to think that a result is incomplete
 //
 // # Parts
@@ -35,6 +35,7 @@
 //	decide        chooses an item's action (decide.go) from the facts about it (planitem.go); otherjobs.go recognises results of other jobs
 //	collisions.go keeps two items from making the same result, and a result from counting as an item
 //	reviewer      finds results that may be incomplete (doubt.go, verdict.go, markers.go, stopped.go, truncation.go)
+//	accept.go     settles the doubts that the user has accepted
 //	readiness.go  holds back the sources that are still being written
 //
 // A syncRun executes one Plan (run.go, summary.go):
@@ -42,6 +43,7 @@
 //	Delivery      records the results of one job, and decides which files they may replace (delivery.go, secondpass.go, obsolete.go, watch.go)
 //	printer       prints the output of rows in list order (printer.go); rowdelivery.go takes that output from a job
 //	retryCheck    runs again when the jobs have ended; the run fetches the newer successes, or runs those items again
+//	latechanges.go finds the sources that have arrived or changed while the jobs ran
 //
 // The package keeps the laws "one more run equals a fresh run", "no command destroys what it cannot make again", "moving changes nothing" and
 // "up to date means whole" (docs/internals/laws.md). An edited source and a name that is used again look the same, so a run does not guess:
@@ -51,10 +53,10 @@
 // # When something fails
 //
 //	Ctrl-C or a power cut          the manifest names the job, and each result before it is renamed into place; the next run continues
-//	the manifest is damaged        its intact lines count; other results are adopted or left alone
+//	the manifest is damaged        its intact lines count; other results are adopted by their receipts, or their items are refused
 //	cached output is damaged       its row runs again
 //	a source changes in its job    the result is dropped, and the next run makes it again
-//	a result is half written       it stays, and each run names it until the user has settled the doubt
+//	a result is half written       it stays, and its item is refused or in doubt until the user makes it again or vouches for it
 //	a result cannot be written     its item fails and stays with the job; the next run tries only the delivery
 //	the ledger does not answer     the manifest counts as it is; a later run learns of the retries
 //	a command runs twice at once   the second run waits for the lock

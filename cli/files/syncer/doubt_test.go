@@ -11,10 +11,10 @@ import (
 
 var oneDoubtful = Summary{Doubtful: 1}
 
-// halfWorld has one source, whose result another program has not finished.
+// halfWorld has one source, whose result another program has not finished. The user trusts it, as earlier releases did.
 func halfWorld(t *testing.T) *world {
 	w := newWorld(t, "%.out")
-	w.cfg.RetryFailed = true
+	w.cfg.RetryFailed, w.cfg.TrustsExisting = true, true
 	w.write("a.src", "1")
 	w.write("a.out", "half")
 	return w

@@ -28,6 +28,10 @@ type Line struct {
 	Dirs       []string // the folders in which the search for items starts
 	Items      []Item
 	Unreadable []Item // the files and folders among the sources that could not be searched
+	// Arrivals, if set, lists the sources again, and returns those that are not among Items.
+	Arrivals func() []Item
+	// Accept lists the files and folders whose doubts the user settles (--accept). Plan fails if one of them has no doubt.
+	Accept []File
 	// Results returns the paths of an item's results as far as they are known before the work, and whether all of them exist.
 	Results func(item string) (paths []string, complete bool)
 	// Divide, if set, partitions the names of the items that run into jobs.

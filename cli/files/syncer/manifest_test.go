@@ -57,6 +57,7 @@ func wantRecord(t *testing.T, path string, want []entry) {
 
 func TestDamagedManifestIsReportedOnceAndRepaired(t *testing.T) {
 	w := syncedWorld(t, "%.out")
+	w.cfg.TrustsExisting = true
 	for i, text := range []string{"", "\x00\x00", "x\n", strings.ReplaceAll(w.read(w.recordName()), "a.src", "b.src")} {
 		w.write(w.recordName(), text)
 		w.wantRun(Summary{Done: 1})

@@ -1,8 +1,6 @@
 package syncer
 
 import (
-	"context"
-	"slices"
 	"sync"
 )
 
@@ -88,43 +86,4 @@ func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []snap
 		s.mayBeMarker = wasAdoptedEmpty && !kinds().filled[kind]
 		return
 	}
-}
-
-// redoesPossibleMarker reports whether a step runs only to replace an empty result that may turn out to be a marker.
-func (s *Step) redoesPossibleMarker() bool { return s.original != nil && s.original.mayBeMarker }
-
-// probeMarker keeps Force from making a whole folder of marker files again. It first runs one item with a possible marker as a probe. If the new
-// result is empty too, the others of its kind are markers, and their items need not run. It returns the steps that are still to run.
-func (r *syncRun) probeMarker(ctx context.Context, p *Plan) ([]*Step, error) {
-	steps := p.With(Start)
-	trial := slices.IndexFunc(steps, (*Step).redoesPossibleMarker)
-	if trial < 0 {
-		return steps, nil
-	}
-	if err := r.runSteps(ctx, steps[trial:trial+1]); err != nil {
-		return nil, err
-	}
-	others := slices.Delete(steps, trial, trial+1)
-	toRun, spared := r.reviewer.recheckMarkers(ctx, others)
-	r.recordSteps(ctx, p, spared)
-	return toRun, r.store.save()
-}
-
-// recheckMarkers reviews the possible marker files again, and splits steps into those that must still run and those whose doubt is gone. Each spared
-// step is reset to the step that Force had replaced.
-func (rv *reviewer) recheckMarkers(ctx context.Context, steps []*Step) (toRun, spared []*Step) {
-	kinds := rv.lazyKinds()
-	for _, s := range steps {
-		if s.redoesPossibleMarker() {
-			rv.check(ctx, kinds, s.original)
-		}
-		isDoubtGone := s.original != nil && !s.original.isInDoubt()
-		if isDoubtGone {
-			*s = *s.original
-			spared = append(spared, s)
-		} else {
-			toRun = append(toRun, s)
-		}
-	}
-	return toRun, spared
 }

@@ -5,10 +5,11 @@ import (
 	"testing"
 )
 
-// markedWorld has three sources whose results another program has left empty. The command leaves those empty that end with .ok.
+// markedWorld has three sources whose results another program has left empty, and the user trusts. The command
+// leaves those empty that end with .ok.
 func markedWorld(t *testing.T, results ...string) *world {
 	w := newWorld(t, results...)
-	w.cfg.RetryFailed = true
+	w.cfg.RetryFailed, w.cfg.TrustsExisting = true, true
 	w.leavesEmpty = func(name string) bool { return strings.HasSuffix(name, ".ok") }
 	for _, item := range []string{"a.src", "b.src", "c.src"} {
 		w.write(item, item)
@@ -29,20 +30,6 @@ func TestMarkersAreNotInDoubtOnceTheCommandHasMadeOne(t *testing.T) {
 		w.wantRun(Summary{Done: 4, Made: 1, Jobs: 1})
 		w.cfg.Force = true
 		w.wantRun(Summary{Done: 4})
-	}
-}
-
-func TestForceRunsOneItemToLearnWhetherResultsAreMarkers(t *testing.T) {
-	for _, adoptedEarlier := range []bool{false, true} {
-		for results, want := range map[string]Summary{"%.ok": {Done: 3, Made: 1, Jobs: 1}, "%.out": {Done: 3, Made: 3, Jobs: 2}} {
-			w := markedWorld(t, results)
-			if adoptedEarlier {
-				w.wantRun(Summary{Doubtful: 3})
-			}
-			w.cfg.Force = true
-			w.wantRun(want)
-			w.wantRun(Summary{Done: 3})
-		}
 	}
 }
 

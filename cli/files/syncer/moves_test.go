@@ -69,10 +69,11 @@ func TestCopyOfASourceSharesItsResult(t *testing.T) {
 // 0.6.0 has adopted all results without checksums, and large ones still are.
 func TestLibraryWithoutChecksumsCanBeCopied(t *testing.T) {
 	w, top := library(t, "a", "b")
-	w.large = true
+	w.large, w.cfg.TrustsExisting = true, true
 	w.write("a.out", "mine")
 	w.write("b.out", "yours")
 	w.wantRun(Summary{Done: 2})
+	w.cfg.TrustsExisting = false
 	w.copySources(filepath.Join(top, "new"))
 	w.wantRun(Summary{Done: 2})
 	for _, name := range []string{"a.out", "a.src", "b.out", "b.src"} { // all of it is restored without its dates

@@ -7,7 +7,8 @@ import (
 	"lanjobs/task"
 )
 
-// Jobs without --sync make results too, and no manifest has those. This file keeps them from being adopted, or taken for the user's edit.
+// Jobs without --sync make results too, and no manifest has those. This file tells by their receipts which of them may be adopted,
+// and keeps the others from being taken for the user's edit.
 
 // Outside describes a result of a job that the manifest does not know, such as a job without --sync.
 type Outside struct {
@@ -56,4 +57,19 @@ func (pl *planner) claimOutside(ctx context.Context, item Item, results []destin
 		results[i].origin, claimed = ours, true
 	}
 	return claimed
+}
+
+// vouchFor reports whether existing results may be adopted: each has a receipt, a Checker will examine them, or the user trusts them. A file with a
+// receipt is marked as delivered. Call it after claimOutside has found no outdated one.
+func (pl *planner) vouchFor(ctx context.Context, item Item, results []destination) bool {
+	haveReceipts := true
+	for i, r := range results {
+		made := pl.line.madeOutside(ctx, item, pl.paths.abs(r.path), "")
+		if made == nil {
+			haveReceipts = false
+			continue
+		}
+		results[i].snapshot = snapshot{path: r.path, Size: r.Size, sum: made.Sum}
+	}
+	return haveReceipts || pl.line.Checker != nil || pl.cfg.TrustsExisting
 }

@@ -25,6 +25,7 @@ func TestResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 	w.write("a.out", "old")
 	w.write("b.out", "w(2)")
 	w.write("c.out", "a stranger's")
+	w.cfg.TrustsExisting = true
 	w.wantRun(Summary{Done: 3, Made: 1, Jobs: 1})
 	w.wantFile("a.out", "w(1)")
 	w.wantFile("c.out", "a stranger's")
@@ -52,4 +53,37 @@ func TestDoubtfulResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 		w.wantFile("a.out", "w(1)")
 	}
 	w.wantKept("w(", "w(")
+}
+
+func TestResultThatNothingVouchesForFailsOnlyItsItem(t *testing.T) {
+	for _, force := range []bool{false, true} {
+		w := newWorld(t, "%.out")
+		w.write("a.src", "1")
+		w.write("b.src", "2")
+		w.write("a.out", "half")
+		w.wantRun(Summary{Done: 1, Made: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})
+		w.wantMissingConsent(Consent{SkipExisting: true})
+		w.wantRun(Summary{Done: 1, Failed: 1}) // a schedule reports it once
+		w.wantFile("a.out", "half")
+		w.cfg.Force, w.cfg.TrustsExisting = force, !force
+		if force {
+			w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+			w.wantKept("half")
+		} else {
+			w.wantRun(Summary{Done: 2})
+		}
+		w.cfg.Force, w.cfg.TrustsExisting = false, false
+		w.wantRun(Summary{Done: 2})
+	}
+}
+
+func TestReceiptVouchesEvenForAnEmptyResult(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.write("a.src", "1")
+	w.write("a.out", "")
+	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *Outside {
+		return &Outside{Sum: SumOf(ctx, path)}
+	}
+	w.wantRun(Summary{Done: 1})
+	w.wantRun(Summary{Done: 1})
 }

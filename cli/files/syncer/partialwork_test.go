@@ -118,6 +118,9 @@ func (s *story) playForDoubts() {
 		s.moveAwayFiles("edit")
 		s.lookAtTheDisks()
 		doubts := s.checkDoubtsAreNamed()
+		for i := range doubts {
+			doubts[i].IsNew = false
+		}
 		if again := s.checkDoubtsAreNamed(); !slices.Equal(doubts, again) {
 			s.t.Fatalf("the doubts were %v, and are %v\n%s", doubts, again, &s.said)
 		}

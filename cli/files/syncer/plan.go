@@ -19,10 +19,17 @@ type Step struct {
 	stopped task.StopReason // entry.stopped at the time of the verdict
 	// mayBeMarker means that the doubted result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
-	wasRewritten bool  // its last job has ended with rewrittenWork
-	changedInJob bool  // it waits because its source has changed during its job
-	isSecondPass bool  // it changes a file in place that has been changed so before
-	original     *Step // the doubtful step that Force has replaced by this one
+	isNewDoubt   bool // the manifest had no doubt about the item before this run
+	wasRewritten bool // its last job has ended with rewrittenWork
+	changedInJob bool
+	isSecondPass bool
+	consent      Consent // the flags that would resolve its refusal
+}
+
+// Consent is a set of flags by which the user can resolve the refusal of an item.
+type Consent struct {
+	SkipExisting bool // see Config.TrustsExisting
+	SecondPass   bool // see Config.SecondPass
 }
 
 // Plan is what a run would do.
@@ -44,7 +51,16 @@ func (p *Plan) NeedsCluster() bool { return len(p.With(Start, Continue))+len(p.a
 
 // UpToDate returns how many items need no work, and are not in doubt.
 func (p *Plan) UpToDate() int {
-	return p.Current + len(slices.DeleteFunc(p.With(Keep, Adopt), (*Step).isInDoubt))
+	return p.Current + len(slices.DeleteFunc(p.With(Keep, Adopt, Question), (*Step).isInDoubt))
+}
+
+// MissingConsent returns the flags that would resolve the refusal of at least one item.
+func (p *Plan) MissingConsent() (all Consent) {
+	for _, s := range p.Steps {
+		all.SkipExisting = all.SkipExisting || s.consent.SkipExisting
+		all.SecondPass = all.SecondPass || s.consent.SecondPass
+	}
+	return all
 }
 
 // Adopted returns how many results Run has adopted without a doubt.

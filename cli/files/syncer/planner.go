@@ -96,7 +96,7 @@ func (pl *planner) findPending(ctx context.Context) []Item {
 }
 
 // review checks for damage the results that the plan would keep or adopt, those of the filter's suspects, and those whose sources are gone. A suspect
-// counts as up to date so far, and gets a step only if a doubt remains.
+// counts as up to date so far, and gets a step only if it is in doubt.
 func (pl *planner) review(ctx context.Context) error {
 	suspects := task.Map(pl.filter.suspects, func(item Item) *Step {
 		recorded := pl.manifest.get(pl.paths.rel(item.Path))
@@ -109,8 +109,16 @@ func (pl *planner) review(ctx context.Context) error {
 	inDoubt := slices.DeleteFunc(suspects, func(s *Step) bool { return !s.isInDoubt() })
 	pl.plan.Current -= len(inDoubt)
 	pl.plan.Steps = append(pl.plan.Steps, inDoubt...)
+	orphans, err := pl.reviewer.checkOrphans(ctx)
+	if err != nil {
+		return err
+	}
+	if err := pl.acceptDoubts(ctx, orphans); err != nil {
+		return err
+	}
+	pl.plan.orphans = doubtsOfOrphans(orphans)
 	pl.redoDoubtful(ctx)
-	return pl.reviewer.reviewOrphans(ctx)
+	return nil
 }
 
 // redoDoubtful plans the items with doubtful results anew, if the user has asked to make such results again.
@@ -118,9 +126,7 @@ func (pl *planner) redoDoubtful(ctx context.Context) {
 	for i, s := range pl.plan.Steps {
 		if s.verdict.IsAboutResult() && pl.cfg.redoesDoubtful() {
 			pl.owners.load()
-			replacement := pl.planItem(ctx, s.Item, true)
-			replacement.original = s
-			pl.plan.Steps[i] = replacement
+			pl.plan.Steps[i] = pl.planItem(ctx, s.Item, true)
 		}
 	}
 }
@@ -165,7 +171,7 @@ func (pl *planner) refuseUnreadable() {
 func (pl *planner) checkDamagedManifest() error {
 	if pl.manifest.damaged > 0 && slices.ContainsFunc(pl.plan.With(Start), (*Step).inPlace) {
 		return task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
-			"Restore it from a backup, or run all files again: delete "+task.ShowFile(pl.manifest.path))
+			"Restore it from a backup. To rely on the receipts of this machine instead, delete "+task.ShowFile(pl.manifest.path))
 	}
 	return nil
 }

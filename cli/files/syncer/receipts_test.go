@@ -93,11 +93,10 @@ func TestResultOfAnotherCommandIsProcessedInPlace(t *testing.T) {
 }
 
 // The manifest of an earlier release does not name the job of a failed file.
-func TestFailedFileThatAnUnknownJobHasReplacedIsKeptBeforeItsPass(t *testing.T) {
+func TestFailedFileThatAnUnknownJobHasReplacedNeedsASecondPass(t *testing.T) {
 	w := inPlaceWith(t, "bad")
 	w.wantRun(oneFailed)
 	w.deliverOutside("", "a.src", "w(lucky)")
-	w.wantRun(oneMade)
-	w.wantWarning("a second pass in place")
-	w.wantKept("w(lucky)")
+	w.wantRun(oneRefused)
+	w.wantFile("a.src", "w(lucky)")
 }

@@ -311,10 +311,7 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 // resetItems discards this run's outcome and output for the items at paths. It returns their steps, which it adds to p where missing, and the paths
 // of the rows that were already printed.
 func (r *syncRun) resetItems(p *Plan, paths map[string]bool) (steps []*Step, printed []string) {
-	planned := map[string]*Step{}
-	for _, s := range p.Steps {
-		planned[s.source.path] = s
-	}
+	planned := p.stepsBySource()
 	for place, item := range r.line.Items {
 		path := r.paths.rel(item.Path)
 		if !paths[path] {

@@ -82,7 +82,7 @@ func TestAdoptedRowRunsWhenItsOutputIsWanted(t *testing.T) {
 	if sum := s.wantRuns(0, "a"); sum.Failed != 1 || sum.WithoutOutput != 1 {
 		t.Errorf("the user's file is not in the way: %+v", sum)
 	}
-	s.quiet = true
+	s.quiet, s.cfg.TrustsExisting = true, true
 	if sum := s.wantRuns(0, "a"); sum.Done != 1 {
 		t.Errorf("it is not adopted: %+v", sum)
 	}

@@ -57,7 +57,7 @@ type syncRun struct {
 	failed         map[string]string // the failures to report, by source
 
 	// The next fields have manifest paths.
-	unannounced   []string // the files that have got a second pass which the plan has not foreseen
+	unannounced   []string
 	movedObsolete []string
 	leftObsolete  []string
 	maybeObsolete []string // earlier versions, and results with IsUntouched
@@ -101,13 +101,9 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 		r.printer.begin(p)
 		err = r.printer.printReady()
 	}
-	if len(p.With(Start)) > 0 && err == nil {
+	steps := p.With(Start)
+	if len(steps) > 0 && err == nil {
 		r.sayMissingInputs(p)
-		p.announceSecondPass(r.cfg, r.replaced.Path())
-	}
-	var steps []*Step
-	if err == nil {
-		steps, err = r.probeMarker(ctx, p)
 	}
 	jobs := p.line.splitIntoJobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
@@ -129,6 +125,9 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 	}
 	if err == nil && r.cfg.HasRows && !r.cfg.DryRun {
 		r.tidy(ctx)
+	}
+	if err == nil {
+		r.deferLateChanges(ctx, p)
 	}
 	return r.report(p), err
 }

@@ -62,6 +62,7 @@ func TestAdoption(t *testing.T) {
 	source := time.Unix(1e9+1, 5e8)
 	for newer, want := range map[time.Duration]Summary{time.Hour: {Done: 1}, 0: {Done: 1}, -1500 * time.Millisecond: {Done: 1}, -time.Second: oneRefused} {
 		w := newWorld(t, "%.out")
+		w.cfg.TrustsExisting = true
 		w.writeAt("a.src", "1", source)
 		w.writeAt("a.out", "mine", source.Add(newer))
 		w.wantRun(want)
@@ -119,7 +120,7 @@ func TestLineNoticesThatAnotherHasReplacedItsResult(t *testing.T) {
 func TestTwoLinesDoNotFeedEachOther(t *testing.T) {
 	for _, result := range []string{"%-LINE.src", "%.src"} {
 		w := syncedWorld(t, "%.out")
-		w.cfg.Force = true
+		w.cfg.Force, w.cfg.SecondPass = true, true
 		for _, want := range []Summary{oneMade, {Done: 1}, {Done: 1}} {
 			for _, line := range []string{"x", "y"} {
 				w.cfg.Key, w.work, w.results = line, line, []string{strings.ReplaceAll(result, "LINE", line)}

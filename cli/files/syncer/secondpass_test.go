@@ -3,50 +3,81 @@ package syncer
 import (
 	"errors"
 	"testing"
-	"time"
+
+	"lanjobs/node/files/filestore"
 )
 
 // processedWorld has a source that has been changed in place once, and a corrected command.
 func processedWorld(t *testing.T) *world {
 	w := newWorld(t, "%.src")
-	w.cfg.Force = true
+	w.cfg.Force, w.cfg.RetryFailed = true, true
 	w.write("a.src", "1")
 	w.wantRun(oneMade)
-	w.wantWarning()
-	w.wantKept()
 	w.work = "v"
 	return w
 }
 
-func TestSecondPassInPlaceIsAnnouncedAndKeepsTheEarlierContent(t *testing.T) {
+func (w *world) wantMissingConsent(want Consent) {
+	w.t.Helper()
+	if got := w.plan.MissingConsent(); got != want {
+		w.t.Fatalf("the missing consent is %+v, want %+v\n%s", got, want, &w.said)
+	}
+}
+
+func TestSecondPassNeedsConsentAndStopsNoNewFile(t *testing.T) {
 	for _, unpredictable := range []bool{false, true} {
 		w := processedWorld(t)
 		w.unpredictable = unpredictable
 		w.write("b.src", "2")
-		w.placed = func(_, _ string) { w.wantWarning("second pass", "a.src (4 B)") }
-		w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
-		w.wantWarning("second pass")
-		w.wantFile("a.src", "v(w(1))")
-		w.wantKept("w(1)")
+		w.wantRun(Summary{Done: 1, Made: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})
+		w.wantMissingConsent(Consent{SkipExisting: true, SecondPass: true})
+		w.wantFile("a.src", "w(1)")
+		w.cfg.SecondPass = true
+		w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
 		w.wantRun(Summary{Done: 2})
-		w.wantWarning()
+		w.wantFile("a.src", "v(w(1))")
+		w.wantFile("b.src", "v(2)")
 	}
 }
 
-func TestSecondPassThatNoPlanForeseesIsNamedAfterwards(t *testing.T) {
+func TestTrustCountsAFileThatWasChangedInPlaceAsDone(t *testing.T) {
 	w := processedWorld(t)
-	w.unpredictable = true
-	w.remove("a.src")
-	w.write("b.src", "w(1)")
-	w.wantRun(oneMade)
-	w.wantWarning("second pass", "b.src")
-	w.wantKept("w(1)")
+	w.write("b.src", "2")
+	w.cfg.TrustsExisting = true
+	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+	w.cfg.TrustsExisting = false
+	w.wantRun(Summary{Done: 2})
+	w.wantFile("a.src", "w(1)")
+	w.work = "u"
+	w.wantRun(Summary{Failed: 2, NewlyFailed: 2})
+}
+
+func TestSecondPassThatNoPlanForeseesIsNotDelivered(t *testing.T) {
+	for _, consent := range []Consent{{SecondPass: true}, {SkipExisting: true}} {
+		w := processedWorld(t)
+		w.unpredictable = true
+		w.remove("a.src")
+		w.write("b.src", "w(1)")
+		w.wantRun(oneFailed)
+		w.wantMissingConsent(Consent{SkipExisting: true, SecondPass: true})
+		w.wantFile("b.src", "w(1)")
+		w.wantRun(oneRefused)
+		w.cfg.SecondPass, w.cfg.TrustsExisting = consent.SecondPass, consent.SkipExisting
+		if consent.SecondPass {
+			w.wantRun(oneMade)
+			w.wantFile("b.src", "v(w(1))")
+		} else {
+			w.wantRun(Summary{Done: 1})
+			w.wantFile("b.src", "w(1)")
+		}
+	}
 }
 
 func TestSecondPassIsKnownAfterAnInterruptionAtAnyStep(t *testing.T) {
 	for last := 1; last <= 3; last++ { // after the submit, the task, and the note that its result is expected
 		for _, losesJob := range []bool{false, true} {
 			w, steps := processedWorld(t), 0
+			w.cfg.SecondPass = true
 			w.between = func() error {
 				steps++
 				if steps == last {
@@ -60,35 +91,40 @@ func TestSecondPassIsKnownAfterAnInterruptionAtAnyStep(t *testing.T) {
 			if losesJob {
 				clear(w.jobs)
 			}
+			w.cfg.SecondPass = false
 			_, err := w.sync()
 			w.must(err)
-			w.wantWarning("second pass")
+			w.wantFile("a.src", "w(1)")
+			w.cfg.SecondPass = true
+			_, err = w.sync()
+			w.must(err)
 			w.wantFile("a.src", "v(w(1))")
-			w.wantKept("w(1)")
 		}
 	}
-}
-
-func TestSecondPassKeepsNothingOnRequest(t *testing.T) {
-	w := processedWorld(t)
-	w.cfg.KeepFor = new(time.Duration(0))
-	w.wantRun(oneMade)
-	w.wantWarning("second pass", "not kept")
-	w.wantKept()
 }
 
 func TestNewContentInPlaceGetsAFirstPass(t *testing.T) {
 	w := processedWorld(t)
 	w.write("a.src", "2")
 	w.wantRun(oneMade)
-	w.wantWarning()
-	w.wantKept()
+	w.wantFile("a.src", "v(2)")
 }
 
-func TestSecondPassOfAnotherLineClaimsNoChange(t *testing.T) {
+func TestSecondPassOfAnotherCommandNeedsConsent(t *testing.T) {
 	w := processedWorld(t)
-	w.cfg.Key = "another line"
-	w.wantRun(oneMade)
-	w.wantWarning("the earlier pass had another command")
-	w.wantKept("w(1)")
+	w.cfg.Key = "another command"
+	w.wantRun(oneRefused)
+}
+
+func TestReceiptTellsOfAPassIfTheManifestIsLost(t *testing.T) {
+	w := processedWorld(t)
+	w.remove(ManifestDir)
+	w.ledger.receipts[w.path("a.src")] = Receipt{Size: 4, Sum: filestore.SumOfText("w(1)"), IsInPlace: true}
+	w.wantRun(oneRefused)
+	w.wantRun(oneRefused)
+	w.cfg.TrustsExisting = true
+	w.wantRun(Summary{Done: 1})
+	w.cfg.TrustsExisting = false
+	w.wantRun(Summary{Done: 1})
+	w.wantFile("a.src", "w(1)")
 }

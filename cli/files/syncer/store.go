@@ -97,7 +97,7 @@ func (st *store) read() (err error) {
 	if err != nil {
 		return err
 	}
-	fate := "Results that it no longer lists count as done if they are newer than their sources."
+	fate := "Results that it no longer lists count as done only if this machine has their receipts, or with --skip-existing."
 	if st.cfg.HasRows {
 		st.manifest.version = rowsVersion
 		fate = "Output that it no longer lists is made again."

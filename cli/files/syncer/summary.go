@@ -2,7 +2,9 @@ package syncer
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
@@ -35,6 +37,11 @@ type Summary struct {
 type Failure struct {
 	Item Item
 	Why  string
+}
+
+// IsUpToDate reports whether every item has its whole results and output, from the inputs as they are now.
+func (s Summary) IsUpToDate() bool {
+	return s.Failed+s.Waiting+s.Doubtful+s.WithoutOutput == 0 && !s.IsMixed
 }
 
 // Idle reports whether the run had nothing to do and nothing to report.
@@ -91,7 +98,7 @@ func (r *syncRun) report(p *Plan) Summary {
 			say("lanjobs: there are more such %s. To list all, add --dry-run", r.cfg.itemsWord())
 		}
 	}
-	var disturbed []*Step
+	var waiting []*Step
 	for _, s := range p.Steps {
 		switch why, isNew := r.failed[s.source.path]; {
 		case s.Action == LeaveOut && s.Why != "":
@@ -102,12 +109,9 @@ func (r *syncRun) report(p *Plan) Summary {
 			sum.NewlyFailed++
 			p.Failures = append(p.Failures, Failure{Item: s.Item, Why: why})
 			name(s, "failed", why, 0) // a terminal gets p.Failures
-		case s.Action == Wait && s.changedInJob:
-			sum.Waiting++
-			disturbed = append(disturbed, s)
 		case s.Action == Wait:
 			sum.Waiting++
-			name(s, "waits for the next run", s.Why, namedAtTerminal)
+			waiting = append(waiting, s)
 		case s.Action == Skip, s.Action == Refuse, r.undelivered[s.source.path]:
 			sum.Failed++
 		case s.isInDoubt():
@@ -121,23 +125,26 @@ func (r *syncRun) report(p *Plan) Summary {
 			sum.Waiting++
 		}
 	}
-	r.warnOfChangedSources(disturbed)
-	r.warnOfUnannounced()
+	r.warnOfWaiting(waiting)
 	r.reportObsolete()
 	return sum
 }
 
-// warnOfChangedSources prints one warning for all steps whose sources have changed during their job. It is a single line, because cron mails it after
-// each run.
-func (r *syncRun) warnOfChangedSources(steps []*Step) {
-	if len(steps) == 0 {
-		return
+// warnOfWaiting prints why some steps wait. Steps with the same reason share a line, because cron mails it.
+func (r *syncRun) warnOfWaiting(steps []*Step) {
+	byReason := map[string][]*Step{}
+	for _, s := range steps {
+		byReason[s.Why] = append(byReason[s.Why], s)
 	}
-	text := fmt.Sprintf("lanjobs: %s waits for the next run: %s.", steps[0].Show(), steps[0].Why)
-	if len(steps) > 1 {
-		text += " The same holds for " + showSome(steps[1:]) + "."
+	reasons := slices.Sorted(maps.Keys(byReason))
+	for _, why := range reasons[:min(len(reasons), shownFiles)] { // the reason of a row names its files
+		alike := byReason[why]
+		text := fmt.Sprintf("lanjobs: %s waits for the next run: %s.", alike[0].Show(), why)
+		if len(alike) > 1 {
+			text += " The same holds for " + showSome(alike[1:]) + "."
+		}
+		r.cfg.Warn("%s", text)
 	}
-	r.cfg.Warn("%s", text)
 }
 
 // showSome formats the names of the first few steps, and the number of the others, for a message.

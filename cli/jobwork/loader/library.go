@@ -78,12 +78,17 @@ func (l *Library) isOutput(dir string) bool {
 	return syncer.SameFile(filepath.Join(l.dir, dir), l.Dir())
 }
 
+// hasConverted reports whether a folder has the results of another command. Two commands would otherwise convert each other's results for ever.
+func (l *Library) hasConverted(dir string) bool {
+	return syncer.HasManifest(filepath.Join(l.dir, dir), l.Key())
+}
+
 func (l *Library) list(c *command.Call) error {
 	found, err := l.FindVideos(os.DirFS(l.dir), func(dir string) bool {
 		if l.isOutput(dir) {
 			return true
 		}
-		converted := syncer.HasManifest(filepath.Join(l.dir, dir), l.Key()) // two lines would otherwise convert each other's results for ever
+		converted := l.hasConverted(dir)
 		if converted {
 			c.Report.LeftOut([]string{dir}, "lanjobs: left out, because it has converted videos: "+task.ShowFile(dir))
 		}
@@ -142,7 +147,16 @@ func (l *Library) Into() string { return l.into }
 
 // Survey returns the videos, as the matches of a pattern.
 func (l *Library) Survey() jobfile.Survey {
-	return jobfile.Survey{Patterns: []string{glob.Escape(l.Input) + "/**"}, Files: l.names, Closed: l.closed}
+	return jobfile.Survey{Patterns: []string{glob.Escape(l.Input) + "/**"}, Files: l.names, Closed: l.closed, Again: l.surveyAgain}
+}
+
+// surveyAgain implements jobfile.Survey.Again.
+func (l *Library) surveyAgain() jobfile.Survey {
+	found, err := l.FindVideos(os.DirFS(l.dir), func(dir string) bool { return l.isOutput(dir) || l.hasConverted(dir) })
+	if err != nil {
+		return jobfile.Survey{Closed: []string{l.Input}}
+	}
+	return jobfile.Survey{Files: task.Map(found.Videos, func(v recipe.Video) string { return v.Name }), Closed: found.Closed}
 }
 
 // Outline returns the job with a stand-in for the videos.

@@ -106,11 +106,13 @@ const (
 	ListInFile     StepKind = "For a list, write one item on each line of a file, and put its name in the place of FILE"
 )
 
-// Steps for the results of --sync that are in doubt.
+// Steps for the results of --sync that are in doubt or refused.
 const (
-	RedoDoubtful StepKind = "To run only those again"
-	AcceptCut    StepKind = "To accept them as they are"
-	ListDoubtful StepKind = "To list all"
+	RedoDoubtful   StepKind = "To run only those again"
+	AcceptDoubtful StepKind = "To accept them as they are"
+	ListDoubtful   StepKind = "To list all"
+	CountAsDone    StepKind = "To count the files that are here as done"
+	PassAgain      StepKind = "To change those files a second time"
 )
 
 // Commands that were probably meant.

@@ -29,7 +29,7 @@ func TestSync(t *testing.T) {
 	t.Run("unchanged", func(t *testing.T) {
 		s := library(t, 100)
 		s.at("a", "mkdir out; cp -r in out/")
-		took := s.at("a", line)
+		took := s.at("a", strings.Replace(line, "--sync", "--sync --skip-existing", 1))
 		fmt.Printf("| adopt 100,000 results | %.1f s | %s kB |\n", took.Seconds(), peak(s))
 		var theirs, ours []time.Duration
 		for range 7 {

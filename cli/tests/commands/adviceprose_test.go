@@ -231,7 +231,9 @@ func TestFilesLetSyncRecordWhatRunsOnAnotherCopy(t *testing.T) {
 		b.api.Reply(apitype.ListResults, func(*http.Request) (none apitype.List[apitype.ResultView]) { return none })
 		laptop := b.withLogin()
 		laptop.write("notes", "x")
-		laptop.succeeds(`lanjobs run --sync --on mini-1 -- cat notes`)
+		if code := laptop.types(`lanjobs run --sync --on mini-1 -- cat notes`); code != exit.Bad {
+			t.Errorf("exit %d, want %d, because nothing is recorded", code, exit.Bad)
+		}
 		laptop.wants("the closing line", laptop.err.String(), "does not have the same notes. To send yours, use --files.")
 		for range 2 {
 			laptop.succeeds(`lanjobs run --sync --on mini-1 --files notes -- cat notes`)

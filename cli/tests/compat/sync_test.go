@@ -65,6 +65,15 @@ func (l syncLine) command() []string {
 	return l.Args
 }
 
+// accepting returns a typed line with --accept for each of its doubts.
+func (l syncLine) accepting() syncLine {
+	for _, result := range l.Doubtful {
+		l.Args = slices.Insert(slices.Clone(l.Args), 1, "--accept", result)
+	}
+	l.Doubtful = nil
+	return l
+}
+
 // releasesFrom returns a release and all later ones.
 func releasesFrom(t *testing.T, first string) []string {
 	all := harness.Releases(t)
@@ -135,6 +144,12 @@ func checkStaysDone(t *testing.T, d *harness.Desk, line syncLine) {
 		}
 	}
 
+	if len(line.Doubtful) > 0 {
+		runAgain(t, d, line.accepting())
+		line.Doubtful = nil
+		runAgain(t, d, line)
+	}
+
 	t.Run("new-source", func(t *testing.T) {
 		var items []string
 		if line.IsVideo {
@@ -177,7 +192,7 @@ func backdateResults(t *testing.T, dir string, line syncLine) {
 func runAgain(t *testing.T, d *harness.Desk, line syncLine, newItems ...string) {
 	t.Helper()
 	wantCode := exit.Done
-	if len(line.Failed) > 0 {
+	if len(line.Failed)+len(line.Doubtful) > 0 {
 		wantCode = exit.Bad
 	}
 	wantItems := slices.Concat(line.Failed, newItems)

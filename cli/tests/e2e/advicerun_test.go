@@ -12,6 +12,8 @@ import (
 
 const (
 	emptyResults = twoInputs + `mkdir out; touch out/a.txt; cp "in/it's b.txt" out; `
+	staysEmpty   = eachInput + `--sync -- cp {} out/{/} && test ! -s out/a.txt`
+	marking      = `lanjobs run --force --each a --results {} `
 	ownPython    = `mkdir -p env/bin; printf '#!/bin/sh\necho mine\n' > env/bin/python3; chmod +x env/bin/python3; `
 )
 
@@ -37,11 +39,21 @@ func runScenes() []adviceScene {
 			goal: `lanjobs schedule show stays --file | grep -F '0 0 1 6 *' && lanjobs schedule trigger stays --wait && test -e there/ran`},
 		{kind: report.RemoveReplaced, name: "the same command", setup: `lanjobs run --name before --schedule 300d -- echo twice`,
 			line: `lanjobs run --name after --schedule 200d -- echo twice`, goal: `! lanjobs schedule show before && lanjobs schedule show after`},
-		{kind: report.RedoDoubtful, name: "a pattern", setup: emptyResults, line: eachInput + `--sync -- cp {} out/{/}`, goal: bothCopied},
+		{kind: report.RedoDoubtful, name: "a pattern", setup: emptyResults, line: eachInput + `--sync --skip-existing -- cp {} out/{/}`, goal: bothCopied},
 		{kind: report.RedoDoubtful, name: "a pipe", setup: emptyResults, pipe: `ls in/*`,
-			line: `lanjobs run --sync --each - --results 'out/{/}' -- cp {} out/{/}`, goal: bothCopied},
+			line: `lanjobs run --sync --skip-existing --each - --results 'out/{/}' -- cp {} out/{/}`, goal: bothCopied},
+		{kind: report.AcceptDoubtful, name: "a file", setup: emptyResults, line: eachInput + `--sync --skip-existing -- cp {} out/{/}`, goal: staysEmpty},
+		{kind: report.AcceptDoubtful, name: "a folder", setup: emptyResults + `for n in $(seq 30); do echo $n > in/$n.txt; touch out/$n.txt; done`,
+			line: eachInput + `--sync --skip-existing -- cp {} out/{/}`, goal: staysEmpty},
+		{kind: report.CountAsDone, setup: twoInputs + `cp -r in out`, line: eachInput + `--sync -- false`, goal: eachInput + `--sync -- false`},
+		{kind: report.PassAgain, name: "--sync", setup: `echo a > a; ` + marking + `--sync -- sh -c 'echo 1 >> a'`,
+			line: marking + `--sync -- sh -c 'echo 2 >> a'`, goal: `grep -q 2 a`},
+		{kind: report.PassAgain, name: "retry", setup: `echo a > a; ` + marking + `--name twice -- sh -c 'echo 1 >> a'`,
+			line: `lanjobs retry twice --all --yes --wait --force`, goal: `[ $(grep -c 1 a) = 2 ]`},
+		{kind: report.PassAgain, name: "get", setup: `echo a > a; ` + marking + `--name later -- sh -c 'echo 1 >> a'; lanjobs retry later --all --yes; lanjobs wait later`,
+			line: `lanjobs get later --force`, goal: `[ $(grep -c 1 a) = 2 ]`},
 		{kind: report.ListDoubtful, setup: `mkdir in out; for n in $(seq 30); do echo $n > in/$n.txt; touch out/$n.txt; done; cp in/1.txt out`,
-			line: eachInput + `--sync -- cp {} out/{/}`, goal: `[ $(grep -c '^in doubt' printed) = 29 ]`},
+			line: eachInput + `--sync --skip-existing -- cp {} out/{/}`, goal: `[ $(grep -c '^in doubt' printed) = 29 ]`},
 	}
 }
 

@@ -151,7 +151,7 @@ func (s *userStory) runCalmly(line userLine, flags ...string) *userRun {
 // the way. A command that always refused would otherwise satisfy all laws.
 func (s *userStory) settle() {
 	r := s.runCalmly(s.line, "--sync")
-	if r.code == 0 && !r.claimsSuccess() {
+	if !r.claimsSuccess() && r.closingSays(" waiting") {
 		r = s.runCalmly(s.line, "--sync")
 	}
 	if !r.claimsSuccess() && s.hasOwnResult() {

@@ -157,6 +157,5 @@ func (r *userRun) closingSays(words string) bool {
 
 // claimsSuccess reports whether a user would take all answers for up to date.
 func (r *userRun) claimsSuccess() bool {
-	hasOpenItems := r.closingSays(" waiting") || r.closingSays(" in doubt")
-	return r.code == 0 && !(r.isSync && hasOpenItems)
+	return r.code == 0
 }

@@ -101,10 +101,10 @@ func TestProcRows(t *testing.T) {
 			line() { lanjobs run --sync -k --csv grid.csv -- sh fit.sh {x} all.out 2>&1 > $log.printed | grep -o 'note: all.out changed'; ran; }
 			line; line; line; rm all.out; line; line`,
 			strings.Repeat("note: all.out changed\nran 2\n", 3) + "ran 2\nran 0\n"},
-		// In any order, rows run again exactly if the run before has said so.
+		// In any order, rows run again exactly if the run before has said so, and has failed.
 		"shared output in any order": {`echo same > all.out; echo "$count; echo same > \$2" > fit.sh; announced=1; for run in 1 2 3 4; do
-			lanjobs run --sync --csv grid.csv -- sh fit.sh {x} all.out 2> $log.said && [ $(ran | grep -vc 'ran 0') = $announced ] && echo right
-			announced=$(grep -c 'note: all.out changed' $log.said); done; cat all.out`,
+			lanjobs run --sync --csv grid.csv -- sh fit.sh {x} all.out 2> $log.said; code=$?; [ $(ran | grep -vc 'ran 0') = $announced ] && echo right
+			announced=$(grep -c 'note: all.out changed' $log.said); [ $code = $announced ] || echo exit $code; done; cat all.out`,
 			strings.Repeat("right\n", 4) + "same\n"},
 		"plain run, and one more row": {`echo "$count; echo \$1 > \$1.out" > fit.sh; set -- --csv grid.csv --files . --results {x}.out -- sh fit.sh {x}
 			lanjobs run "$@"; ran; echo 3,c >> grid.csv; lanjobs run --sync "$@"; ran`,

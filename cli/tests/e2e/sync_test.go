@@ -31,16 +31,29 @@ func TestProcFolders(t *testing.T) {
 		"job file": {`mkdir job; echo 1 > job/head; printf '%s\n' 'name: file' 'params: {from: {type: folder}}' 'files: [head]' 'shards: {files: ["${LANJOBS_PARAM_FROM}/*"]}' \
 				'results: ["out/*"]' 'run: mkdir -p out; cat head "$LANJOBS_ITEM" > "out/$LANJOBS_ITEM_NAME"' > job/job.yaml
 			line() { lanjobs run --sync --upload "$@" job/job.yaml in; }
-			mkdir out; echo adopted > out/b.txt; line; cat out/*
+			mkdir out; echo adopted > out/b.txt; line; echo $?; cat out/a.txt; line --skip-existing; line; echo $?; cat out/b.txt
 			line --dry-run | grep -c '^run'; echo 2 > job/head; line --dry-run | grep -c '^run'`,
-			"1\na\nadopted\n0\n2\n"},
+			"1\n1\na\n0\nadopted\n0\n2\n"},
 		"whole folder": {`line() { lanjobs run --sync --local --files . --each 'in/*.txt' --results '{.}-small.txt' "$@" -- cp {} {.}-small.txt; }
 			line; line --dry-run | grep -c '^run'; ls in | wc -l`,
 			"0\n4\n"},
-		"folder of the item, in place": {`line() { lanjobs run -q --name beside --sync --force --each "$PWD/in/*.txt" --files '{//}' --results {} -- sh -c 'echo more >> {}'; }
+		"folder of the item, in place": {`line() { lanjobs run -q --name beside --sync --force --each "$PWD/in/*.txt" --files '{//}' --results {} "$@" -- sh -c 'echo more >> {}'; }
 			line; echo c > in/c.txt; line; cat in/* | grep -c more
-			echo 1 > in/notes; line 2>&1 | grep -c 'second pass'; cat .lanjobs-replaced/*/in/a.txt`,
-			"3\n1\na\nmore\n"},
+			echo 1 > in/notes; line 2>&1 | grep -c -e --second-pass; cat in/a.txt; line --second-pass; cat in/a.txt`,
+			"3\n1\na\nmore\na\nmore\nmore\n"},
+		"in place, without the record": {`line() { lanjobs run --name lost --sync --force --each 'in/*' --results {} "$@" -- sh -c 'echo more >> {}'; echo $?; }
+			line; rm -r .lanjobs-sync; line; line --skip-existing; line; cat in/a.txt`,
+			"0\n1\n0\n0\na\nmore\n"},
+		"changes during the run": {`echo 1 | tee in/a.cfg > in/b.cfg
+			lanjobs run -q --name late --sync --each 'in/*.txt' --files {.}.cfg --results {.}-small.txt -- sh -c "$hold; cp {} {.}-small.txt" 2> said &
+			await began; echo c > in/c.txt; echo 22 > in/a.cfg; touch go; wait $!; echo $?; grep -o 'in/[^ ]* \(waits\|changed\)' said`,
+			"1\nin/c.txt waits\nin/a.cfg changed\n"},
+		"schedule with a follower": {`mkdir out; echo half > out/a.txt; set -- --name watched --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/}
+			printf '%s\n' 'name: follower' 'schedule: {after: watched}' "run: touch $PWD/followed" > follower.yaml
+			trigger() { lanjobs schedule trigger watched --wait > /dev/null; echo $?; }
+			lanjobs run --schedule 300d "$@" > /dev/null; lanjobs submit follower.yaml > /dev/null
+			trigger; cat out/b.txt; lanjobs run --skip-existing "$@"; ls | grep -c followed; trigger; await followed`,
+			"1\nb\n0\n0\n"},
 		"folder of the item, with results": {`line() { lanjobs run --name swept --sync --each 'in/*.txt' --files '{//}' --results '{.}-*' "$@" -- sh -c 'for p in $(cat {}); do echo > {.}-$p; done'; }
 			echo 1 2 > in/a.txt; line; line --dry-run | grep -c '^run'; line; line --dry-run | grep -c '^run'
 			echo 1 > in/a.txt; line 2>&1 | grep -c 'note: .* made again: in/a-2\.'`,
@@ -53,8 +66,8 @@ func TestProcFolders(t *testing.T) {
 			"0\n0\n1\n"},
 		"input that is a result": {`echo 1 > in/a.log; for i in 1 2; do
 				lanjobs run -q --name own --sync --force --each in/a.txt --files '{.}.log' --results '{.}.log' --results {.}.out -- sh -c 'echo more | tee {.}.out >> {.}.log' 2>&1 | grep -c 'second pass'
-			done; cat $(find .lanjobs-replaced -name 'a*log*' -type f) | wc -l`,
-			"0\n1\n3\n"},
+			done; cat in/a.log`,
+			"0\n1\n1\nmore\n"},
 		"optional result in place": {`line() { lanjobs run --name optional --sync --force --each 'in/*.txt' --files '{//}' --results {.}.out --optional-results {} "$@" -- sh -c 'echo more | tee {.}.out >> {}'; }
 			line; line --dry-run | grep -c '^run'; cat in/a.txt`,
 			"0\na\nmore\n"},

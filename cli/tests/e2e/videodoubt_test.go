@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/cli/tests/harness"
 	"lanjobs/cli/tests/repo"
@@ -16,15 +17,20 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-var printedCommand = regexp.MustCompile(`(?m)(?:` + string(report.RedoDoubtful+"|"+report.AcceptCut) + `): lanjobs (.*)$`)
+var printedCommand = regexp.MustCompile(`(?m)(?:` + string(report.RedoDoubtful+"|"+report.AcceptDoubtful) + `): lanjobs (.*)$`)
 
-// runAndRead runs a line that must succeed and say some texts. It returns its last line, and the first command that it has printed.
+// runAndRead runs a line that must say some texts, and fail exactly if it names a doubt. It returns its last line, and the first command that it
+// has printed.
 func runAndRead(d *harness.Desk, line []string, says ...string) (last string, printed []string) {
 	d.T.Helper()
 	out, diag, code := d.Try(line...)
+	wantCode := exit.Done
+	if strings.Contains(diag, "in doubt") {
+		wantCode = exit.Bad
+	}
 	for _, text := range says {
-		if code != 0 || !strings.Contains(diag, text) {
-			d.T.Fatalf("%q: exit %d, want 0 and %q\n%s%s", line, code, text, out, diag)
+		if code != wantCode || !strings.Contains(diag, text) {
+			d.T.Fatalf("%q: exit %d, want %d and %q\n%s%s", line, code, wantCode, text, out, diag)
 		}
 	}
 	if match := printedCommand.FindStringSubmatch(diag); match != nil {

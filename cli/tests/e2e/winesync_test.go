@@ -50,7 +50,7 @@ func TestWineKeepsAFolderUpToDate(t *testing.T) {
 	p.write("in/a.png", "first")
 	p.write("in/Scan.png", "page")
 	release := p.hold("in/a.png")
-	p.want(0, "1 file up to date (1 made now), 1 waiting.", line...)
+	p.want(1, "1 file up to date (1 made now), 1 waiting.", line...)
 	release()
 	p.want(0, "2 files up to date (1 made now).", line...)
 
@@ -82,7 +82,7 @@ func TestWineConvertsAFolderOfVideos(t *testing.T) {
 	record("Videos/a.mov", "0.5")
 	record("Videos/2019/b.mov", "0.5")
 	release := p.hold("Videos/a.mov")
-	p.want(0, "1 waiting", "run", "video", "Videos", "output=Small", "preset=ultrafast")
+	p.want(1, "1 waiting", "run", "video", "Videos", "output=Small", "preset=ultrafast")
 	release()
 	p.want(0, "1 video, ", "run", "video", "Videos", "output=small", "preset=ultrafast")
 	record("Videos/a.mov", "1")

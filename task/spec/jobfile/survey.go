@@ -14,6 +14,8 @@ type Survey struct {
 	Patterns []string
 	Files    []string // sorted; their names are not checked
 	Closed   []string // the folders that may have further files, but cannot be read
+	// Again, if set, searches the folders once more, and returns what it finds now.
+	Again func() Survey
 	// OwnFiles is set if a pattern of files has a placeholder. For each such pattern, it returns the sorted names of the files that it sends for
 	// an item, or a row as from task.JoinRow. It fails if one is missing. The job with the stand-in has none of them. Items with the same long
 	// list share it, so the caller must not change it. It is not safe for concurrent use.
@@ -25,6 +27,11 @@ const StandIn = "FILE"
 
 // survey fills in v, and returns the items of the job.
 func (m *matcher) survey(v *Survey, s *scope, patterns []string) []string {
+	v.Again = func() (now Survey) {
+		m.folder.disk.visited = 0 // the limit is for each search
+		m.survey(&now, s, v.Patterns)
+		return now
+	}
 	var omitted []task.Omission
 	for _, p := range patterns {
 		found, err := findAny(p, func(one string) (glob.Matches, error) {

@@ -66,10 +66,15 @@ func (s *Series) ownFiles(item string) ([]syncer.File, error) {
 }
 
 // SentFor returns the names of the files that a job for some items sends to single shards.
-func (s *Series) SentFor(items []string) (names []string) {
+func (s *Series) SentFor(items []string) []string {
 	if len(s.Stage().ItemFiles) > 0 {
 		return items
 	}
+	return s.ownNamesOf(items)
+}
+
+// ownNamesOf returns the sorted names of the files that the placeholders in --files send for some items.
+func (s *Series) ownNamesOf(items []string) (names []string) {
 	isListed := map[*syncer.File]bool{}
 	for _, item := range items {
 		lists, _ := s.ownLists(s.itemOf(item)) // the plan has left out an item that lacks one
