@@ -30,8 +30,9 @@ func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec.WithoutDates() // a file that was only touched has not changed
 	plain.Source, plain.Home = "", task.Home{}
 	plain.Stages = task.Map(plain.Stages, func(st task.StageSpec) task.StageSpec {
-		st.Headings = nil       // an earlier version has not stored them
-		st.WorkdirMounts = nil  // no key sets them
+		st.Headings = nil      // an earlier version has not stored them
+		st.WorkdirMounts = nil // no key sets them
+		st.WorkdirIsCallers = false
 		st.KeepsWritten = false // it follows from other fields
 		st.GuardsImage = false  // so does this
 		return st

@@ -48,6 +48,9 @@ func (l Lacks) Note(node task.NodeID, spec *task.StageSpec, o task.Outcome, now 
 // another PATH, the machine may find the program.
 func searchOf(spec *task.StageSpec, what task.Need) string {
 	search := spec.User + strings.Join(spec.EnvFiles, "\n")
+	if what.Kind == task.NeedFolder && spec.WorkdirIsCallers { // the machine may have the path, and only not share it with this caller
+		search += fmt.Sprint(spec.WorkdirMounts)
+	}
 	usesPath := what.Kind == task.NeedProgram || what.Kind == task.NeedShell
 	for _, v := range slices.Backward(spec.Env) { // a value may name the variables before it
 		isNamed := strings.Contains(what.Name+search, "${"+v.Name+"}")

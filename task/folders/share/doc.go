@@ -7,8 +7,9 @@
 //
 // # Shares of typed commands
 //
-// A mount point stays behind as an ordinary folder when its share goes away. So lanjobs run asks each machine that shares its folder for
-// the RemovableMount, and stores the answers in task.StageSpec.WorkdirMounts. Before each start, the machine checks IsUnmounted.
+// A mount point stays behind as an ordinary folder when its share goes away. So lanjobs run asks each machine that has its folder for
+// the RemovableMount, and stores the answers in task.StageSpec.WorkdirMounts. Before each start, the machine checks IsUnmounted. It also checks
+// PlannedMounted, which needs no answer and so covers the workdir of a job file too.
 //
 // # Shares in job files
 //

@@ -7,7 +7,6 @@ package mentions
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"lanjobs/task"
@@ -57,14 +56,6 @@ func IsLocalFile(dir, name string) bool {
 	}
 	_, err := os.Lstat(filepath.Join(dir, name))
 	return err == nil
-}
-
-// NamesLocalFile reports whether a command names something in a folder, such as its script or a folder for its output.
-func NamesLocalFile(dir string, command []string) bool {
-	return slices.ContainsFunc(piecesOf(command), func(word string) bool {
-		folder, _, _ := strings.Cut(bare(word), "/")
-		return IsLocalFile(dir, word) || IsLocalFile(dir, bare(word)) || IsLocalFile(dir, folder)
-	})
 }
 
 // Tokens returns the words of a script, without quotes and redirections.

@@ -42,6 +42,7 @@ func ParseShown(text string, hidden map[string]string, env Environment) (*Reques
 
 // parseStored is Parse for the line of a schedule. No schedule stores --header, because its runs assume that flag.
 func parseStored(args []string, env Environment) (*Request, error) {
+	env.IsStored = true
 	r, err := Parse(args, env)
 	if err != nil {
 		return nil, err

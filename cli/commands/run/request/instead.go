@@ -97,9 +97,9 @@ var (
 	tagged       = "Without -k, each line begins with the name of its task. For each item together with its output, write: -o json"
 	linesAtOnce  = "Without -k, lines appear at once"
 	progress     = "At a terminal, run shows its progress by itself"
-	resume       = "To run only the items that are new, have changed or have failed, write: --sync"
-	machines     = "All machines of the cluster take part. To choose one, write: --on NODE"
+	resume       = "To run only the items that are new, have changed or have failed, write: --sync --files GLOB"
+	machines     = "To use all machines of the cluster, write --anywhere or --files GLOB. To choose one, write: --on NODE"
 	transfer     = "To send each file and fetch its result, write: --each 'in/*.wav' --results '{.}.flac'"
-	watch        = "To work on new and changed files as they appear, write: --sync --schedule 5m"
+	watch        = "To work on new and changed files as they appear, write: --each 'in/*.wav' --results '{.}.flac' --sync --schedule 5m"
 	waits        = "Without --detach, run waits for the job and prints its output"
 )

@@ -65,7 +65,7 @@ func (r *Request) NeedsLauncher() bool { return !r.isSingle() || r.MovesFiles() 
 
 // StaysHere reports whether a schedule keeps its command on this machine, as cron does.
 func (r *Request) StaysHere() bool {
-	if !r.isSingle() || r.NamesMachines() {
+	if !r.isSingle() || r.NamesMachines() || r.Place.Anywhere {
 		return false
 	}
 	if !r.Sets("placement") {
@@ -108,6 +108,8 @@ func (r *Request) runFlags(machine string) (run []task.KV) {
 	for _, f := range lasting(r.line.withValues()) {
 		switch key := keyOf(f); {
 		case namesSchedule(f.Name), isWithin(key, "schedule"):
+		case f.Name == "anywhere" && r.Place.Anywhere: // a node of 0.13.0 knows only this spelling
+			run = append(run, task.KV{Name: "workdir"})
 		case key == "placement" && mayGetMachine: // as a whole it cannot be used with --on
 			run = append(run, r.entryByEntry(key)...)
 		default:

@@ -24,7 +24,7 @@ func (j *Job) Describe() string {
 	spec := j.Spec
 	st := &spec.Stages[len(spec.Stages)-1]
 	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, howOften(j.request, st))}
-	for _, where := range places(j.request, j.surroundings, st) {
+	for _, where := range places(j.folderRule, j.surroundings, st) {
 		lines = append(lines, "# "+where)
 	}
 	lines = append(lines, "# sent: "+sent(spec, st))
@@ -61,7 +61,7 @@ func howOften(req *request.Request, st *task.StageSpec) string {
 }
 
 // places says in which folder each machine would work.
-func places(req *request.Request, s *surroundings, st *task.StageSpec) (out []string) {
+func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string) {
 	folder := task.ShowFile(folderOf(st))
 	if st.Workdir == "" {
 		folder = "a private folder"
@@ -87,8 +87,12 @@ func places(req *request.Request, s *surroundings, st *task.StageSpec) (out []st
 		switch {
 		case len(who) == 0:
 			continue
-		case req.Place.Here && kind != sameFolder:
-			way = "no work, because of --here"
+		case rule.admitsUnproven && kind == unknownFolder:
+			way = "in " + folder + ", if that is on a network file system"
+		case rule.applies && kind == unknownFolder:
+			way = "no work, because it is not known whether this folder is shared there"
+		case rule.applies && kind != sameFolder:
+			way = "no work, because this folder is not shared there"
 		case kind != sameFolder && kind != noFolder && listed.Compares(st):
 			if st.SameFiles == nil || len(st.SameFiles.Paths) > 0 {
 				way += ", if the files that the command names are the same"

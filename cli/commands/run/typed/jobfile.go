@@ -44,6 +44,7 @@ type file struct {
 	ExitCodes       map[int]task.ExitMeaning `json:"exit_codes,omitempty"`
 	OnStop          task.OnStop              `json:"on_stop,omitempty"`
 
+	folderRule   folderRule
 	warnings     []string // about the placeholders of the line
 	namesHeading bool     // one of them names a column by its heading
 }
@@ -117,9 +118,7 @@ func newFile(req *request.Request, l *list, s *surroundings) (*file, []string, e
 	if err := f.checkAbsoluteResults(l); err != nil {
 		return nil, nil, err
 	}
-	if err := f.place(req, l, s); err != nil {
-		return nil, nil, err
-	}
+	f.place(req, l, s)
 	if req.List.Repeat.HasList() && l.patterns == nil { // the name of a file stays one word without quotes
 		f.Command = shell.QuoteItems(f.Command)
 	}

@@ -59,14 +59,3 @@ func withMatches(folder string, names []string) []string {
 	}
 	return all
 }
-
-// namesLocalFiles reports whether most of the first items name files in a folder, or have a cell that does.
-func (l *list) namesLocalFiles(dir string) bool {
-	sample, found := l.Items[:min(len(l.Items), 20)], 0
-	for _, item := range sample {
-		if slices.ContainsFunc(l.cells(item), func(name string) bool { return mentions.IsLocalFile(dir, name) }) {
-			found++
-		}
-	}
-	return 2*found > len(sample)
-}

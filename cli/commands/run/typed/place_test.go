@@ -10,59 +10,58 @@ import (
 )
 
 // cluster returns this machine, mini, with a machine nas that has a kind of folder.
-func cluster(nas folderKind, usesFolder bool) *surroundings {
-	return &surroundings{members: 2, home: "mini", usesFolder: usesFolder,
+func cluster(nas folderKind) *surroundings {
+	return &surroundings{members: 2, home: "mini", level: task.StrictDefaults.Level,
 		machines: []machine{{name: "mini", ready: true, folder: sameFolder}, {name: "nas", ready: true, folder: nas}}}
 }
 
 func TestWhereACommandRuns(t *testing.T) {
-	const short, long = "auto", ""
-	piped, private := []string{request.Stdin}, ""
-	lines := request.Request{List: request.List{Repeat: request.EachLine, Sources: piped}}
-	with := func(o request.Request, change func(*request.Request)) request.Request { change(&o); return o }
-	for name, c := range map[string]struct {
-		o       request.Request
+	const short, long, onlyMini = "auto", "", "node in (mini)"
+	const elsewhere, private = task.WorkdirElsewhere, task.WorkdirPrivate
+	withOldNode := func(nas folderKind) *surroundings {
+		s := cluster(nas)
+		s.level = task.OldestLevel
+		return s
+	}
+	for _, c := range []struct {
+		flags   string
 		s       *surroundings
 		missing task.MissingWorkdir
 		ttl     string
 		require string
-		notice  string
+		checks  bool // the machines check WorkdirIsCallers
 	}{
-		"a list that names nothing here": {lines, cluster(noFolder, false), task.WorkdirPrivate, short, "", "nas lacks this folder and uses an empty one. To stay in this folder"},
-		"another folder at the path":     {lines, cluster(ownFolder, false), task.WorkdirPrivate, short, "", "nas has its own folder"},
-		"a machine that has not said":    {lines, cluster(unknownFolder, false), task.WorkdirPrivate, short, "", "nas may lack"},
-		"a shared folder":                {lines, cluster(sameFolder, false), task.WorkdirPrivate, short, "", ""},
-		"a list that needs the folder":   {lines, cluster(noFolder, true), task.WorkdirElsewhere, long, "", ""},
-		"the same in a shared folder":    {lines, cluster(sameFolder, true), task.WorkdirElsewhere, short, "", ""},
-		"--here":                         {with(lines, func(o *request.Request) { o.Place.Here = true }), cluster(ownFolder, false), task.WorkdirElsewhere, long, "node in (mini)", ""},
-		"--here in a shared folder":      {with(lines, func(o *request.Request) { o.Place.Here = true }), cluster(sameFolder, false), task.WorkdirElsewhere, short, "node in (mini,nas)", ""},
-		"--here without an answer":       {with(lines, func(o *request.Request) { o.Place.Here = true }), cluster(unknownFolder, false), task.WorkdirElsewhere, long, "node in (mini)", "leaves out nas"},
-		"a private folder":               {with(lines, func(o *request.Request) { o.Place.Workdir = &private }), cluster(unknownFolder, false), "", short, "", ""},
-		"files by --set":                 {with(lines, func(o *request.Request) { o.Set = map[string]string{"files": "."} }), cluster(unknownFolder, false), "", short, "", ""},
-		"a single command":               {request.Request{}, cluster(sameFolder, false), task.WorkdirElsewhere, long, "", ""},
-		"a single command elsewhere":     {request.Request{}, cluster(ownFolder, false), task.WorkdirElsewhere, long, "", "nas has its own folder"},
-		"--on":                           {request.Request{Place: request.Place{On: "nas"}}, cluster(ownFolder, false), "", long, "node=nas", ""},
-		"--all":                          {request.Request{List: request.List{Repeat: request.EachMachine}}, cluster(noFolder, true), task.WorkdirPrivate, long, "", "nas lacks"},
-		"--all in their own folders":     {request.Request{List: request.List{Repeat: request.EachMachine}}, cluster(ownFolder, true), task.WorkdirPrivate, long, "", ""},
+		{"--lines -", cluster(noFolder), elsewhere, long, onlyMini, true},
+		{"--lines -", cluster(ownFolder), elsewhere, long, onlyMini, true},
+		{"--lines -", cluster(unknownFolder), elsewhere, long, "", true},
+		{"--lines -", cluster(sameFolder), elsewhere, short, "", true},
+		{"--lines -", withOldNode(unknownFolder), elsewhere, long, onlyMini, false},
+		{"--lines - --require ssd", cluster(ownFolder), elsewhere, long, "ssd " + onlyMini, true},
+		{"--lines - --here", cluster(unknownFolder), elsewhere, long, onlyMini, false},
+		{"--lines - --here", cluster(sameFolder), elsewhere, short, "node in (mini,nas)", false},
+		{"--lines - --anywhere", cluster(noFolder), "", short, "", false},
+		{"--lines - --set files=.", cluster(noFolder), "", short, "", false},
+		{"--lines - --workdir .", cluster(ownFolder), elsewhere, short, "", false},
+		{"--lines - --workdir ${LANJOBS_ITEM}", cluster(unknownFolder), "", short, "", false},
+		{"--lines - --on nas", cluster(noFolder), elsewhere, long, "node=nas", false},
+		{"", cluster(ownFolder), elsewhere, long, onlyMini, true},
+		{"--attach", cluster(ownFolder), elsewhere, long, onlyMini, true},
+		{"--detach --set schedule.every=1h", cluster(unknownFolder), elsewhere, long, onlyMini, false},
+		{"--on nas", cluster(ownFolder), "", long, "node=nas", false},
+		{"--all", cluster(noFolder), private, long, "", false},
 	} {
-		c.o.Command, c.o.Dir = []string{"echo"}, t.TempDir()
-		f, _, err := newFile(&c.o, &list{}, c.s)
+		req, err := request.Parse(strings.Fields(c.flags+" -- echo"), request.Environment{Dir: t.TempDir()})
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: %v", c.flags, err)
 		}
-		notice := f.notice(&c.o, c.s)
-		if f.MissingWorkdir != c.missing || f.Lease.TTL != c.ttl || strings.Join(f.Placement.Require, " ") != c.require ||
-			!strings.Contains(notice, c.notice) || (notice == "") != (c.notice == "") {
-			t.Errorf("%s: %+v\n%s", name, f, notice)
+		f, _, err := newFile(req, &list{}, c.s)
+		if err != nil {
+			t.Fatalf("%s: %v", c.flags, err)
 		}
-	}
-}
-
-func TestHereNeedsAMachineWithTheFolder(t *testing.T) {
-	s := cluster(ownFolder, false)
-	s.machines = s.machines[1:]
-	if f, _, err := newFile(&request.Request{Command: []string{"ls"}, Dir: t.TempDir(), Place: request.Place{Here: true}}, &list{}, s); err == nil {
-		t.Errorf("%+v", f)
+		require := strings.Join(f.Placement.Require, " ")
+		if f.MissingWorkdir != c.missing || f.Lease.TTL != c.ttl || require != c.require || f.folderRule.admitsUnproven != c.checks {
+			t.Errorf("%s: got %q, %q, %q and %t, want %+v", c.flags, f.MissingWorkdir, f.Lease.TTL, require, f.folderRule.admitsUnproven, c)
+		}
 	}
 }
 
@@ -82,7 +81,7 @@ func TestFilesToCompare(t *testing.T) {
 		{on(files), "cat", []string{itemVar}},
 		{on(lines), "cat", nil},
 	} {
-		s := cluster(ownFolder, true)
+		s := cluster(ownFolder)
 		c.list.Command, c.list.Dir = strings.Split(c.line, "¦"), t.TempDir()
 		s.files = []string{"w.py"}
 		f, _, err := newFile(&c.list.Request, &c.list.list, s)

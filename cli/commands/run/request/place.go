@@ -1,0 +1,45 @@
+package request
+
+import "lanjobs/cli/terminal/exit"
+
+// MeansOwnFolder reports whether the command may run only in the caller's folder, and not in another machine's folder of the same path.
+func (r *Request) MeansOwnFolder() bool {
+	meansTheirFolder := r.Place.On != "" || r.List.Repeat == EachMachine
+	return r.Place.Here || r.InCurrentFolder() && !meansTheirFolder
+}
+
+// IsStored reports whether the request comes from a schedule. Its author has made the choices that a new request is asked for.
+func (r *Request) IsStored() bool { return r.line.env.IsStored }
+
+// StoredMachines returns Environment.StoredMachines.
+func (r *Request) StoredMachines() []string { return r.line.env.StoredMachines }
+
+// readPlace sets the fields that follow from several flags together.
+func (r *Request) readPlace() error {
+	p := &r.Place
+	switch {
+	case p.Anywhere && p.Here:
+		return usage("--anywhere and --here cannot be used together: a command runs either in a private folder or in this one")
+	case p.Anywhere && p.Workdir != nil && *p.Workdir != "":
+		return usage("--anywhere and --workdir cannot be used together: --anywhere runs the command in a private folder")
+	case p.Anywhere:
+		p.Workdir = new("")
+	case p.Here && p.Workdir == nil && r.SyncsRows():
+		r.Files.Compared = r.Files.Patterns
+		r.Files.Patterns = nil
+	}
+	return nil
+}
+
+// checkSyncPlace refuses a new --sync that does not say what its command reads. In the current folder, nothing would reveal a forgotten input.
+func (r *Request) checkSyncPlace() error {
+	hasChosen := !r.InCurrentFolder() || r.Place.Here || r.Place.On != ""
+	if !r.Results.Sync || hasChosen || r.IsStored() {
+		return nil
+	}
+	const next = "\n" + exit.Indent
+	return usage("--sync must know which files the command reads, or it keeps old answers after you change one." +
+		next + "To name them, add --files GLOB. The command then gets only these, so it fails if you forget one." +
+		next + "If it reads no file, add --anywhere." +
+		next + "To run it in this folder, add --here. Only the files that the command or --files names are then compared.")
+}
