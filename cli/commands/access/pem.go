@@ -6,16 +6,13 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/screen"
-	"lanjobs/node/machine/local"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/system/fileop"
-	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -99,26 +96,13 @@ type loginFile struct {
 	renewed    bool // the present file belongs to an earlier login to the same cluster, which this one succeeds
 }
 
-// save writes the file, and first moves another one of its name aside. A web server's only key is often called key.pem too.
+// save writes the file, and keeps another one of its name. A web server's only key is often called key.pem too.
 func (f loginFile) save(c *command.Call) error {
-	if f.isInTheWay() {
-		aside := local.FreePath(func(n int) string { return fmt.Sprintf("%s.old-%d", f.path, n) })
-		if err := fileop.Rename(f.path, aside); err != nil {
-			return err
-		}
-		c.Report.Note("lanjobs: note: %s had other content, which is kept as %s.", f.path, filepath.Base(aside))
+	kept, err := replaced.WriteFile(f.path, []byte(f.text), c.Clock, func(replaced.Version) bool { return f.renewed })
+	if kept.Path != "" {
+		c.Report.Note("lanjobs: note: %s had other content, which is kept as %s.", f.path, kept.Path)
 	}
-	return fsync.WriteFile(f.path, []byte(f.text))
-}
-
-// isInTheWay reports whether writing the file would destroy something. A link that is replaced leaves its target as it is.
-func (f loginFile) isInTheWay() bool {
-	info, err := os.Lstat(f.path)
-	if err != nil || !info.Mode().IsRegular() || f.renewed {
-		return false
-	}
-	present, err := os.ReadFile(f.path)
-	return err != nil || string(present) != f.text
+	return err
 }
 
 // isLoginTo reports whether two files hold a certificate from the cluster of a login, and its key.

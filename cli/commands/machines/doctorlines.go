@@ -2,6 +2,7 @@ package machines
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -37,9 +38,22 @@ func addRefusedLines(ctx context.Context, c *command.Call, cl *client.Client, l 
 		if schedule.Machine != self.Name {
 			continue
 		}
-		if err := run.TryStoredLine(ctx, c, &schedule); err != nil {
+		switch err := run.TryStoredLine(ctx, c, &schedule); {
+		case errors.Is(err, run.ErrKeepsAll):
+			self.Findings = append(self.Findings, growingSchedule(&schedule))
+		case err != nil:
 			self.Findings = append(self.Findings, refusedLine(&schedule, err))
 		}
+	}
+}
+
+// growingSchedule is the finding for run.ErrKeepsAll.
+func growingSchedule(schedule *apitype.ScheduleView) apitype.Finding {
+	return apitype.Finding{
+		Check: schedulesCheck,
+		Level: apitype.LevelWarn,
+		Text:  fmt.Sprintf("the schedule %s has --force: %v", schedule.Name, run.ErrKeepsAll),
+		Fix:   "Add --keep-replaced 30d, or --keep-replaced 0 to keep none: " + paste.Command("lanjobs schedule edit %s", schedule.Name),
 	}
 }
 

@@ -16,8 +16,8 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
 	"lanjobs/transport"
@@ -101,8 +101,12 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := fsync.WriteFile(path, file); err != nil {
+	kept, err := replaced.WriteFile(path, file, c.Clock, nil)
+	if err != nil {
 		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the backup could not be written: %v", err), Cause: err}
+	}
+	if kept.Path != "" {
+		c.Report.Note("The earlier %s is kept as %s", task.ShowFile(out), task.ShowFile(kept.Path))
 	}
 	head.Seeds = nil
 	if err := c.Screen.Done(savedView{*head, path, len(file), missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {

@@ -3,6 +3,7 @@ package run
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"time"
 
 	"lanjobs/cli/commands/run/request"
@@ -27,14 +28,25 @@ func (e *Executor) warnOfBadKeepTime() {
 	}
 }
 
-// notePile names --keep-replaced to the author of a schedule that may keep a file at each run.
-func (e *Executor) notePile() {
+// ErrKeepsAll means that each run of a stored schedule keeps the results that it replaces, and that none of them expires.
+var ErrKeepsAll = errors.New("each run keeps the results that it replaces in " + replaced.DirName + ", and none of them expires")
+
+// checkKeepTime makes the author of a schedule that replaces its results at each run say how long they are kept. A stored schedule still
+// runs, and keeps all. With --sync, only a change replaces a result, so a note is enough.
+func (e *Executor) checkKeepTime(ctx context.Context) error {
 	r := e.request
-	mayReplaceEachTime := r.Results.Force || r.SyncsRows() // the files of a watched folder are mostly new
-	if mayReplaceEachTime && r.Results.KeepReplaced == "" {
-		e.call.Report.Note("lanjobs: note: if a run replaces a result that cannot be made again, that file stays in %s until you delete it. "+
+	switch {
+	case r.Results.KeepReplaced != "":
+	case r.Results.Force && !e.syncs(ctx) && request.IsLauncher(e.call):
+		return ErrKeepsAll
+	case r.Results.Force && !e.syncs(ctx):
+		return e.call.Usage("with --force, each run of this schedule keeps the results that it replaces in %s. "+
+			"Say for how long: add --keep-replaced 30d, or --keep-replaced 0 to keep none.", replaced.DirName)
+	case r.Results.Force || r.SyncsRows(): // the files of a watched folder are mostly new
+		e.call.Report.Note("lanjobs: note: if a run replaces a result, that file stays in %s until you delete it. "+
 			"With --keep-replaced 30d, such files expire after 30 days.", replaced.DirName)
 	}
+	return nil
 }
 
 // checkReplaced is transfer.Results.CheckReplaced for a line with --sync.

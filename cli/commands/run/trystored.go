@@ -12,7 +12,7 @@ import (
 )
 
 // TryStoredLine returns the error that the next run of a schedule on this machine would get for its line. It prints and submits nothing.
-// Only a launcher reads its line anew, so any other schedule has no error.
+// Only a launcher reads its line anew, so any other schedule has no error. ErrKeepsAll stops no run.
 func TryStoredLine(ctx context.Context, c *command.Call, view *apitype.ScheduleView) error {
 	stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(view.Name))
 	if err != nil || !stored.IsLauncher() {

@@ -21,8 +21,8 @@ func (b *bulkRow) Collect(ctx context.Context, _ task.JobID, d *Delivery) error 
 	b.must(d.Expect(ctx, map[string][]Result{item: b.results}))
 	b.allocations = testing.AllocsPerRun(1, func() {
 		for _, result := range b.results {
-			if got := d.Admit(ctx, item, result); got == Unwanted {
-				b.t.Fatalf("%s gets the admission %d", result.Path, got)
+			if !d.Admit(ctx, item, result) {
+				b.t.Fatalf("%s is not admitted", result.Path)
 			}
 		}
 	})

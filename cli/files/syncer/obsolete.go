@@ -2,15 +2,18 @@ package syncer
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
+	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
 )
 
 // An item may make fewer results than last time, as when a document has lost pages. This file keeps the obsolete results from passing for up to date.
-// They move to .lanjobs-replaced if the task has made only files that it made last time too. Otherwise the names may carry a date or a version, and
-// the user may collect such results, so they stay, and the run lists them.
+// They leave a result folder that only the item's task fills. Elsewhere the names may carry a date or a version, and the user may collect
+// such results, so they stay, and the run lists them.
 
 // historyTag is the change tag (Touched) of an old result from before the item's last run. Such a file was already dealt with, and stays.
 const historyTag = -1
@@ -38,28 +41,39 @@ type obsoleteResult struct {
 	isVersion bool // all new results have other names
 }
 
-// findObsolete returns the existing files that an entry's last run has made and that are not among the new results, and says for each whether it may
-// be moved away. Files that all tasks get are left out.
-func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, results []snapshot) (all []obsoleteResult) {
-	run, last := d.run, e.lastResults()
-	results = slices.DeleteFunc(slices.Clone(results), func(c snapshot) bool { return c.path == e.path })
-	hasNewName := func(c snapshot) bool { return len(run.paths.findIn(c.path, last)) == 0 }
-	isFewerOfTheSame := len(results) > 0 && !slices.ContainsFunc(results, hasNewName)
-	mayMove := isFewerOfTheSame && d.stopped[item] == "" && !run.cfg.keepsNone()
-	hasOldName := func(c snapshot) bool { return !hasNewName(c) }
+// ownFolders returns the manifest paths of the folders that Result.Folder names.
+func (d *Delivery) ownFolders(results []Result) []string {
+	folders := sortedSet(task.Map(results, func(r Result) string { return r.Folder }))
+	return task.Map(slices.DeleteFunc(folders, func(dir string) bool { return dir == "" }), d.run.paths.rel)
+}
+
+// findObsolete returns the existing files that an entry's earlier runs have made and that are not among the new results, and says for each whether
+// it may be moved away. Outside ownFolders, it looks only at the last run. Files that all tasks get are left out.
+func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, results []snapshot, ownFolders []string) (all []obsoleteResult) {
+	run := d.run
+	isInOwnFolder := func(c snapshot) bool {
+		return slices.ContainsFunc(ownFolders, func(dir string) bool { return names.IsBelow(c.path, dir) })
+	}
+	isSource := func(c snapshot) bool { return c.path == e.path }
+	results = slices.DeleteFunc(slices.Clone(results), isSource)
+	inOwnFolders := slices.DeleteFunc(e.allResults(), func(c snapshot) bool { return isSource(c) || !isInOwnFolder(c) })
+	earlier := slices.Concat(e.lastResults(), inOwnFolders)
+	earlierByPath, newByPath := run.paths.indexOf(earlier), run.paths.indexOf(results)
+	hasOldName := func(c snapshot) bool { return len(earlierByPath.find(c.path)) > 0 }
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
-	for _, old := range last {
+	for _, old := range earlier {
 		isInput := run.line.IsShared != nil && run.line.IsShared(run.paths.abs(old.path))
-		if seen[old.path] || isInput || len(run.paths.findIn(old.path, results)) > 0 {
+		if seen[old.path] || isInput || len(newByPath.find(old.path)) > 0 {
 			continue
 		}
 		seen[old.path] = true
 		there, err := run.scanner.fileAt(old.path)
-		if err != nil {
+		if err != nil || isDir(there.path) {
 			continue
 		}
-		all = append(all, obsoleteResult{there, old.path, mayMove && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, last)), isVersion})
+		mayMove := isInOwnFolder(old) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, earlierByPath.find(old.path))
+		all = append(all, obsoleteResult{there, old.path, mayMove, isVersion})
 	}
 	return all
 }
@@ -84,8 +98,7 @@ func (d *Delivery) moveObsolete(e *entry, all []obsoleteResult) {
 			continue
 		}
 		if s.mayMove && s.isUnchanged() {
-			_, err := r.replaced.keepForUser(s.path)
-			isMoved[s.name] = err == nil // otherwise it is named like the others that stay
+			isMoved[s.name] = r.replaced.remove(s.path) == nil // otherwise it is named like the others that stay
 		}
 		switch {
 		case isMoved[s.name]:
@@ -119,8 +132,7 @@ func (d *Delivery) HasMade(item string, result Result) bool {
 // reportObsolete prints which earlier results were not made again, and whether they were moved away or have stayed.
 func (r *syncRun) reportObsolete() {
 	if len(r.movedObsolete) > 0 {
-		r.cfg.Warn("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them.",
-			wording.Count(len(r.movedObsolete), "earlier result"), task.ShowFile(r.replaced.Path()), showPaths(r.movedObsolete))
+		r.cfg.Say("%s", ObsoleteNote(r.movedObsolete, r.replaced.kept, r.cfg.keepsNone()))
 	}
 	if len(r.maybeObsolete) > 0 {
 		r.cfg.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.cfg.Dir),
@@ -130,4 +142,13 @@ func (r *syncRun) reportObsolete() {
 		r.cfg.Warn("lanjobs: warning: %s keeps %s that the command has not made again: %s. Delete what is out of date.", task.ShowFile(r.cfg.Dir),
 			wording.Count(len(r.leftObsolete), "earlier result"), showPaths(r.leftObsolete))
 	}
+}
+
+// ObsoleteNote tells the user about the files that have left their result folders, with or without --sync.
+func ObsoleteNote(files []string, keptIn replaced.Folder, keepsNone bool) string {
+	fate := "The earlier content is in " + keptIn.Show() + "."
+	if keepsNone {
+		fate = "With --keep-replaced 0, the earlier content is not kept."
+	}
+	return fmt.Sprintf("lanjobs: note: removed %s that the command no longer makes: %s. %s", wording.Count(len(files), "earlier result"), showPaths(files), fate)
 }

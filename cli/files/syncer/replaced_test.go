@@ -270,7 +270,10 @@ func (h *commonFolder) step() {
 	case 4: // a workdir, or lanjobs get
 		text := "w(" + h.newText() + ")"
 		w.write("user.out", text)
-		_, err := replaced.Folder{Dir: w.cfg.Dir, Clock: w}.Keep(w.path("user.out"), replaced.User)
+		err := freeName(w.path("user.out"), func(change replaced.Replacement) (replaced.Kept, error) {
+			change.Keeper = replaced.Folder{Dir: w.cfg.Dir, Clock: w}.KeeperFor(replaced.User)
+			return replaced.Replace(change)
+		})
 		w.must(err)
 		h.keeper[text] = nil
 	case 5:

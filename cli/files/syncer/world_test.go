@@ -21,6 +21,8 @@ import (
 
 // world is a real folder with a made-up cluster and clock. Its command writes WORK(CONTENT) to each result, and fails for "bad" content.
 type world struct {
+	ownFolder string // Result.Folder
+
 	task.Clock
 	t       *testing.T
 	cfg     Config
@@ -283,7 +285,7 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			return made
 		}
 		result := func(name string) Result {
-			return Result{Path: w.resultPath(name), Size: int64(len(text(name))), Sum: filestore.SumOfText(text(name))}
+			return Result{Path: w.resultPath(name), Folder: w.ownFolder, Size: int64(len(text(name))), Sum: filestore.SumOfText(text(name))}
 		}
 		d.Stopped(item, w.stop)
 		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
@@ -306,11 +308,11 @@ func (w *world) deliver(ctx context.Context, d *Delivery, item string, result Re
 	}
 	admitted, err := false, w.refuses(name)
 	if err == nil {
-		admission := d.Admit(ctx, item, result)
-		if admission == KeepFirst {
-			err = d.MoveAside(result.Path)
+		admitted = d.Admit(ctx, item, result)
+		if admitted {
+			err = freeName(result.Path, d.Replace)
 		}
-		admitted = admission != Unwanted && err == nil
+		admitted = admitted && err == nil
 		w.afterChange()
 	}
 	if err != nil {
@@ -321,4 +323,15 @@ func (w *world) deliver(ctx context.Context, d *Delivery, item string, result Re
 		w.write(name, text)
 	}
 	return admitted
+}
+
+// freeName removes the file at a path with a function such as replaced.Replace.
+func freeName(path string, replace func(replaced.Replacement) (replaced.Kept, error)) error {
+	root, err := os.OpenRoot(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	_, err = replace(replaced.Replacement{Root: root, Name: filepath.Base(path)})
+	return err
 }

@@ -11,15 +11,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
-	"lanjobs/cli/files/receipts"
-	"lanjobs/cli/files/syncer"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/system/fileop"
 	"lanjobs/task/system/fsync"
 	"lanjobs/task/text/names"
 )
@@ -34,9 +33,13 @@ func CheckpointFolder(stage string, shard int) string {
 	return path.Join(CheckpointDir, stage, strconv.Itoa(shard))
 }
 
-// FetchCheckpoint copies the last checkpoint of a shard into its folder, and returns its files. It needs r.History. If the download fails,
+// FetchCheckpoint copies the last checkpoint of a shard into its folder, and returns its files. If the download fails,
 // the folder stays as it was.
 func (r *Results) FetchCheckpoint(ctx context.Context, stage string, shard int) ([]task.File, error) {
+	folder := CheckpointFolder(stage, shard)
+	if err := r.checkMount(filepath.Join(r.Into, folder)); err != nil {
+		return nil, err
+	}
 	if err := os.MkdirAll(r.Into, 0o777); err != nil {
 		return nil, err
 	}
@@ -45,37 +48,30 @@ func (r *Results) FetchCheckpoint(ctx context.Context, stage string, shard int) 
 		return nil, err
 	}
 	defer root.Close()
-	folder := CheckpointFolder(stage, shard)
 	for name := folder; name != "."; name = path.Dir(name) {
 		if info, err := root.Lstat(name); err == nil && !info.IsDir() {
 			return nil, task.NewProblem(task.ErrConflict, task.ShowFile(filepath.Join(r.Into, name))+" is in the way, because it is no folder.", "Choose another folder with --into.")
 		}
 	}
-	work := path.Join(path.Dir(folder), ".lanjobs-"+rand.Text()+".part")
-	defer func() { _ = fileop.RemoveAllIn(root, work) }()
-	draft, request := path.Join(work, "new"), apitype.DownloadCheckpoint.At(r.Job, stage, shard)
+	draft := path.Join(path.Dir(folder), ".lanjobs-"+rand.Text()+".part")
+	defer removeDraft(root, draft)
+	request := apitype.DownloadCheckpoint.At(r.Job, stage, shard)
 	files, err := r.unpack(ctx, request.Request, root, draft)
 	if err != nil && r.Call.API.Retryable(err) { // a node also breaks off if its copy is damaged
+		removeDraft(root, draft)
 		files, err = r.unpack(ctx, request.Set("check", "1").Request, root, draft)
 	}
 	if err == nil {
-		err = r.keepOthers(ctx, root, folder)
+		err = r.clearFolder(ctx, root, folder, files)
 	}
 	if err == nil {
-		err = swap(root, draft, folder, path.Join(work, "old"))
+		_, err = r.replace(r.Into, replaced.Replacement{Root: root, Name: folder, Draft: draft})
 	}
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range files {
-		r.History.book.Add(filepath.Join(r.Into, folder, f.Name), receipts.Receipt{Size: f.Size, Sum: f.Sum, Work: r.checkpointWork()})
-	}
-	r.History.save()
 	return files, nil
 }
-
-// checkpointWork marks the receipts of this job's checkpoints. The checkpoint of another job may be the only copy of its model.
-func (r *Results) checkpointWork() string { return "checkpoint of " + string(r.Job) }
 
 // unpack downloads an archive into a new folder.
 func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.Root, folder string) (files []task.File, err error) {
@@ -84,7 +80,7 @@ func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.
 		return nil, err
 	}
 	defer resp.Body.Close()
-	if err := errors.Join(fileop.RemoveAllIn(root, folder), root.MkdirAll(folder, 0o777)); err != nil {
+	if err := root.MkdirAll(folder, 0o777); err != nil {
 		return nil, err
 	}
 	for archive := tar.NewReader(resp.Body); ; {
@@ -129,34 +125,30 @@ func unpackFile(ctx context.Context, root *os.Root, name string, f task.File, co
 	return sum, nil
 }
 
-// keepOthers moves the files of a folder to .lanjobs-replaced, except the unchanged ones of this job's earlier checkpoint.
-func (r *Results) keepOthers(ctx context.Context, root *os.Root, folder string) error {
-	return fs.WalkDir(root.FS(), folder, func(name string, e fs.DirEntry, err error) error {
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil
-		}
-		if err != nil || e.IsDir() {
-			return err
-		}
-		file := filepath.Join(r.Into, name)
-		receipt, _ := r.History.book.Find(file)
-		isOwn := e.Type().IsRegular() && receipt.Work == r.checkpointWork() && receipt.Sum == syncer.SumOf(ctx, file)
-		if isOwn || ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		return r.keep(file, &arrival{Name: name, into: r.Into})
+// clearFolder removes the folder of an earlier checkpoint. It keeps each file, unless the new checkpoint has the same one.
+func (r *Results) clearFolder(ctx context.Context, root *os.Root, folder string, successors []task.File) error {
+	sums := map[string]task.Sum{}
+	for _, f := range successors {
+		sums[path.Join(folder, f.Name)] = f.Sum
+	}
+	comesAgain := func(old replaced.Version) bool { return sums[old.Name] == old.Sum }
+	var entries []string
+	err := fs.WalkDir(root.FS(), folder, func(name string, _ fs.DirEntry, err error) error {
+		entries = append(entries, name)
+		return err
 	})
-}
-
-// swap gives a draft the name of a folder, and moves that folder aside.
-func swap(root *os.Root, draft, folder, aside string) error {
-	err := fileop.RenameIn(root, folder, aside)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil && !isMissing(filepath.Join(r.Into, folder)) {
 		return err
 	}
-	err = fileop.RenameIn(root, draft, folder)
-	if err != nil {
-		_ = fileop.RenameIn(root, aside, folder) // there may have been none
+	if err := context.Cause(ctx); err != nil {
+		return err
 	}
-	return err
+	for _, name := range slices.Backward(entries) { // a folder is empty when its turn comes
+		kept, err := r.replace(r.Into, replaced.Replacement{Root: root, Name: name, IsDisposable: comesAgain})
+		if err != nil {
+			return err
+		}
+		r.sayKept(name, kept)
+	}
+	return nil
 }

@@ -39,9 +39,10 @@ func TestFetchedCheckpointReplacesItsFolderWhole(t *testing.T) {
 		{name: "the first", job: "j1", archive: archiveOf("1", "db", "db-wal"), want: "11"},
 		{name: "cut off", job: "j1", archive: archiveOf("2", "db", "db-wal")[:1100], fails: true, want: "11"},
 		{name: "a name outside", job: "j1", archive: archiveOf("2", "../../0/x"), fails: true, want: "11"},
-		{name: "without a log", job: "j1", archive: archiveOf("3", "db"), want: "3"},
-		{name: "after an edit", job: "j1", archive: archiveOf("4", "db"), isEdited: true, want: "4", kept: 1},
-		{name: "another job", job: "j2", archive: archiveOf("5", "db"), want: "5", kept: 2},
+		{name: "without a log", job: "j1", archive: archiveOf("3", "db"), want: "3", kept: 2},
+		{name: "the same again", job: "j1", archive: archiveOf("3", "db"), want: "3", kept: 2},
+		{name: "after an edit", job: "j1", archive: archiveOf("4", "db"), isEdited: true, want: "4", kept: 3},
+		{name: "another job", job: "j2", archive: archiveOf("5", "db"), want: "5", kept: 4},
 	} {
 		if step.isEdited {
 			h.put(db, "e")

@@ -99,7 +99,7 @@ func WarnOfReplaced(c *command.Call, kept task.ReplacedFiles, dir string) {
 	}
 	c.Report.Warn("lanjobs: warning: %s keeps %s, which is more than a tenth of the free space. They may be your only copies. "+
 		"Delete those that you do not need. With --keep-replaced 30d, new ones expire after 30 days.",
-		task.ShowFile(replaced.Folder{Dir: dir}.Path()), replaced.Amount{Files: kept.Files, Bytes: kept.Bytes})
+		replaced.Folder{Dir: dir}.Show(), replaced.Amount{Files: kept.Files, Bytes: kept.Bytes})
 }
 
 // CheckReplaced returns what the folder keeps. If the command has delivered a file, it also calls WarnOfReplaced.

@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
@@ -14,7 +16,7 @@ import (
 )
 
 // This file recognises an input that the job has replaced with its own result. Such a file is no edit of the user. But a task that runs
-// again may read it, and would then watermark a photo twice. That is a second pass in place: it is announced, and keeps what it replaces.
+// again may read it, and would then watermark a photo twice. That is a second pass in place, and it is announced.
 
 // IsCopyOf reports whether the file at a path has the content of a result. It trusts the date that a delivery gives to a file, so that
 // it need not read a folder of videos. Do not use it to decide that a file may be destroyed.
@@ -50,6 +52,15 @@ func (r *Results) resultOfLaterJobAt(ctx context.Context, path string) task.Sum 
 	return r.History.resultOfJobAt(ctx, path, receipt.Job)
 }
 
+// isWrittenSinceSubmit reports whether a file has been written since an earlier command has submitted the job.
+func (s *Sources) isWrittenSinceSubmit(path string) bool {
+	if s == nil || s.submitted.IsZero() {
+		return false
+	}
+	stamp, err := syncer.StampOf(path)
+	return err == nil && time.Unix(0, cmp.Or(stamp.Touched, stamp.Modified)).After(s.submitted)
+}
+
 // wouldPassAgain reports whether the task of a result edits the file at a path, and would get the content that the file has now, whose
 // checksum is sum. It would not if the job has uploaded an earlier content, or reads its files in another folder.
 func (s *Sources) wouldPassAgain(path string, sum task.Sum, v apitype.ResultView) bool {
@@ -64,7 +75,7 @@ func (s *Sources) wouldPassAgain(path string, sum task.Sum, v apitype.ResultView
 // RerunIsSecondPass reports whether a result has replaced an input in the folder, and its task would get it if it ran again. sendsFiles
 // says that the retry sends the folder's files anew.
 func (s *Sources) RerunIsSecondPass(ctx context.Context, v apitype.ResultView, sendsFiles bool) bool {
-	if s == nil || !v.IsResult() || v.Untouched || s.hasSent(v) {
+	if s == nil || !v.IsResult() || v.Untouched || s.hasSent(v.Name, v.Sum) {
 		return false
 	}
 	path := filepath.Join(s.into, v.Name)
@@ -82,7 +93,7 @@ func (r *Results) warnOfSecondPasses() {
 		return
 	}
 	slices.Sort(names)
-	fate := "The earlier content is in " + task.ShowFile(filepath.Join(r.shownInto(), replaced.DirName)) + "."
+	fate := "The earlier content is in " + replaced.Folder{Dir: r.Into}.Show() + "."
 	if r.Expiry.keepsNone() {
 		fate = "With --keep-replaced 0, the earlier content is not kept."
 	}

@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file finds the results of earlier runs that look like those of a job which has succeeded. It deletes none, because a job may build on them.
+// This file finds the results of earlier runs that look like those of a job which has succeeded. It only names them.
 
 // sayLeftovers names them. list has the job's final results.
 func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []apitype.ResultView) {
@@ -102,7 +102,7 @@ func (r *Results) sentOldResults() []string {
 		sum := SumInSpec(f)
 		isOld := r.History.HasReceipt(r.Sources.pathOf(f.Name), sum)
 		isOldHere := r.History.HasReceipt(r.Call.Input.Path(f.Name), sum) // get --into does not know the job's folder
-		if isOld || isOldHere {
+		if (isOld || isOldHere) && !r.Step.hasAdded(f.Name) {
 			names = append(names, f.Name)
 		}
 	}

@@ -49,7 +49,14 @@ func newHome(t *testing.T) *home {
 }
 
 func (h *home) history() *History {
-	return &History{call: h.call, book: receipts.Open(h.own, h.call.Clock), sources: map[task.JobID]*storedJob{}}
+	return &History{book: receipts.Open(h.own, h.call.Clock)}
+}
+
+func (h *home) must(err error) {
+	h.t.Helper()
+	if err != nil {
+		h.t.Fatal(err)
+	}
 }
 
 func (h *home) put(name, text string) {
@@ -89,13 +96,13 @@ type job struct {
 	mode            uint32
 	date            time.Time
 	stepNames       string // if set, the job is a build step with this pattern as its result
-	flag            string // of the step's command
+	isUntouched     bool   // the task has not written the file
 	name            string // of the file, if it is not out
 	meanwhile       func()
 }
 
 func (h *home) run(j job) error {
-	st := task.StageSpec{Name: "main", Results: []string{cmp.Or(j.stepNames, "out")}}
+	st := task.StageSpec{Name: "main", Shards: 1, Results: []string{cmp.Or(j.stepNames, "out")}}
 	if j.item != "" {
 		st.Items, st.ItemFiles = []string{j.item}, []task.File{{Name: j.item, Size: int64(len(h.read(j.item)))}}
 	}
@@ -108,16 +115,19 @@ func (h *home) run(j job) error {
 	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, History: h.history()}
 	spec := &task.Spec{Dir: h.into, Source: j.source, Stages: []task.StageSpec{st}}
 	if j.stepNames != "" {
-		spec.Stages[0].Command = []string{"cc", j.flag}
-		r.Step = NewStep(spec, h.call.Clock.Wall())
+		r.Step = NewStep(spec, h.into, h.call.Clock.Wall())
 	}
 	r.Sources = WatchSources(h.call, spec, h.into)
+	for i, f := range spec.Stages[0].Files { // as Send does
+		spec.Stages[0].Files[i].Sum = filestore.SumOfText(h.read(f.Name))
+	}
 	r.Expiry = NewExpiry(h.call, spec, j.keepFor)
 	r.Expire()
 	if j.meanwhile != nil {
 		j.meanwhile()
 	}
 	v := resultOf(cmp.Or(j.name, "out"), j.writes)
+	v.Untouched = j.isUntouched
 	v.Modified = task.DateOf(j.date)
 	v.Report, v.Mode, h.content = j.isReport, j.mode, j.writes
 	return r.copyAll(h.t.Context(), []apitype.ResultView{v}, map[string]bool{})
@@ -155,7 +165,7 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 		"result without force": {want: "1", refused: true, play: func(h *home) error {
 			return errors.Join(h.run(job{writes: "1"}), h.run(job{writes: "2"}))
 		}},
-		"result of the same source": {want: "2", play: func(h *home) error {
+		"result of the same source": {want: "2", kept: []string{"1"}, play: func(h *home) error {
 			return errors.Join(h.run(forced("1")), h.run(forced("2")))
 		}},
 		"result of a name that is used again": {want: "2", kept: []string{"1"}, play: func(h *home) error {
@@ -176,11 +186,15 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 			h.put("in", "b")
 			return errors.Join(first, h.run(job{writes: "2", stepNames: "./out", sent: "in"}), h.run(job{writes: "3", stepNames: "out", sent: "in"}))
 		}},
-		"target of another command": {want: "2", kept: []string{"1"}, play: func(h *home) error {
-			return errors.Join(h.run(job{writes: "1", stepNames: "out"}), h.run(job{writes: "2", stepNames: "out", flag: "-g"}))
+		"target in a folder that was not sent": {want: "", kept: []string{"1"}, play: func(h *home) error {
+			return errors.Join(h.run(job{writes: "1", stepNames: "all/", name: "all/a"}), h.run(job{writes: "2", stepNames: "all/", name: "all/a"}))
 		}},
-		"target to which the same command appends": {want: "2", kept: []string{"1"}, play: func(h *home) error {
-			return errors.Join(h.run(job{writes: "1", stepNames: "out", flag: "date >> out"}), h.run(job{writes: "2", stepNames: "out", flag: "date >> out"}))
+		"target that another step has delivered meanwhile": {want: "2", kept: []string{"1"}, play: func(h *home) error {
+			return h.run(job{writes: "2", stepNames: "out", meanwhile: func() { h.must(h.run(job{writes: "1", stepNames: "out"})) }})
+		}},
+		"sent target that has changed meanwhile": {want: "other row", refused: true, play: func(h *home) error {
+			h.put("out", "mine")
+			return h.run(job{writes: "2", stepNames: "out", meanwhile: func() { h.put("out", "other row") }})
 		}},
 		"target that was edited": {want: "2", kept: []string{"x"}, play: func(h *home) error {
 			err := h.run(job{writes: "1", stepNames: "out"})
@@ -202,9 +216,13 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 			h.put("out", "mine")
 			return h.run(job{writes: "1", force: true, keepFor: new(time.Duration(0))})
 		}},
-		"work in place": {want: "1", play: func(h *home) error {
+		"work in place": {want: "1", kept: []string{"mine"}, play: func(h *home) error {
 			h.put("out", "mine")
 			return h.run(job{writes: "1", force: true, item: "out"})
+		}},
+		"work in place with keep-replaced 0": {want: "1", play: func(h *home) error {
+			h.put("out", "mine")
+			return h.run(job{writes: "1", force: true, item: "out", keepFor: new(time.Duration(0))})
 		}},
 		"work in place that leaves nothing": {want: "", kept: []string{"mine"}, play: func(h *home) error {
 			h.put("out", "mine")

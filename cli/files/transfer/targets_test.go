@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -15,21 +16,6 @@ func TestStepReplacesTheFilesInAFolderThatItNames(t *testing.T) {
 	err := errors.Join(h.run(job{writes: "1", stepNames: "html", name: "html/index"}), h.run(job{writes: "2", stepNames: "html", name: "html/index"}))
 	if got := h.read("html/index"); got != "2" || err != nil {
 		t.Errorf("got %q and the error %v, want the second result", got, err)
-	}
-}
-
-func TestStepAppendsOnlyIfItDoesNotClearTheFileFirst(t *testing.T) {
-	for script, want := range map[string]bool{
-		"date >> log":                    true,
-		`cat catalog >>"./log"`:          true,
-		"echo start > log; date >> log":  false,
-		"rm -f log && date >> log":       false,
-		"cc -o log main.c 2>> log.error": false,
-	} {
-		step := NewStep(&task.Spec{Stages: []task.StageSpec{{Command: []string{"sh", "-c", script}}}}, time.Time{})
-		if got := step.appendsTo("log"); got != want {
-			t.Errorf("%s: got %t, want %t", script, got, want)
-		}
 	}
 }
 
@@ -50,7 +36,7 @@ func TestTargetWithTheSameContentGetsItsNewDate(t *testing.T) {
 func TestWrongClockOfAWorkerDoesNotDateATarget(t *testing.T) {
 	begun := time.Unix(1_700_000_000, 0)
 	now, ofInput := begun.Add(10*time.Second), begun.Add(-time.Minute)
-	step := NewStep(&task.Spec{Stages: []task.StageSpec{{Files: []task.File{{Name: "in", Modified: task.DateOf(ofInput)}}}}}, begun)
+	step := NewStep(&task.Spec{Stages: []task.StageSpec{{Files: []task.File{{Name: "in", Modified: task.DateOf(ofInput)}}}}}, t.TempDir(), begun)
 	for name, c := range map[string]struct{ left, want time.Time }{
 		"right clock": {begun.Add(time.Second), begun.Add(time.Second)},
 		"slow clock":  {begun.Add(-5 * time.Minute), begun},
@@ -62,5 +48,42 @@ func TestWrongClockOfAWorkerDoesNotDateATarget(t *testing.T) {
 		if !got.Equal(c.want) {
 			t.Errorf("%s: got the date %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+// A program such as gzip -k, which refuses to overwrite its target, now meets that file as it does without lanjobs.
+func TestStepGetsItsExistingTargetsAsWritableInputs(t *testing.T) {
+	h := newHome(t)
+	for _, dir := range []string{"site/empty", "empty", "all"} {
+		h.must(os.MkdirAll(filepath.Join(h.into, dir), 0o777))
+	}
+	for _, name := range []string{"db", "named", "site/index", "all/a", "b.log"} {
+		h.put(name, "text")
+	}
+	h.must(os.Chmod(filepath.Join(h.into, "db"), 0o444))
+	st := task.StageSpec{Shards: 1, Results: []string{"db", "named", "site", "empty", "all/", "*.log", "new"}, Files: []task.File{{Name: "named", Mode: 0o644}}}
+	spec := &task.Spec{Dir: t.TempDir(), Stages: []task.StageSpec{st}}
+	NewStep(spec, h.into, time.Time{})
+	files := spec.AllFiles()
+	if got, want := task.Map(files, func(f task.File) string { return f.Name }), []string{"db", "named", "site/index"}; !slices.Equal(got, want) {
+		t.Fatalf("the inputs are %q, want %q", got, want)
+	}
+	if files[0].Mode&0o200 == 0 {
+		t.Errorf("db has the mode %o, want a writable one", files[0].Mode)
+	}
+	if got, want := PathOf(spec, "db"), filepath.Join(h.into, "db"); got != want {
+		t.Errorf("db is read from %s, want %s", got, want)
+	}
+}
+
+func TestUntouchedTargetKeepsItsDate(t *testing.T) {
+	h := newHome(t)
+	built := time.Unix(1_700_000_000, 0)
+	h.must(h.run(job{writes: "1", stepNames: "out", date: built}))
+	h.must(h.run(job{writes: "1", stepNames: "out", date: built.Add(time.Minute), isUntouched: true}))
+	info, err := os.Stat(filepath.Join(h.into, "out"))
+	h.must(err)
+	if !info.ModTime().Equal(built) {
+		t.Errorf("got the date %v, want %v", info.ModTime(), built)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // OfWritten returns what copies the written files of the same tasks into the same folder.
 func (r *Results) OfWritten() *Results {
 	return &Results{Call: r.Call, Job: r.Job, Query: r.Query, Into: r.Into, Force: r.Force, Aside: apitype.WrittenFiles,
-		Expiry: r.Expiry, History: r.History, mountPoint: r.mountPoint, failedApart: true}
+		Expiry: r.Expiry, History: r.History, mounts: r.watchedMounts(), failedApart: true}
 }
 
 // folderOf returns the folder of a file that is no result. The half file of a failed task must not lie among whole ones.

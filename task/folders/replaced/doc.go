@@ -1,16 +1,17 @@
-// Package replaced is the only writer of .lanjobs-replaced. That folder keeps the files whose places lanjobs has given to others, and which it
-// could not make again. Its layout, below, is a stored format.
+// Package replaced has Replace, the only function that overwrites or deletes a file of the user. It first keeps that file in
+// .lanjobs-replaced, whose layout, below, is a stored format.
 //
-//	folder.go    moves a file out of the way of a result
-//	workdir.go   copies a file that a job's file is about to replace
-//	rescue.go    copies a file that would be deleted with a container
+//	replace.go   keeps and then renames; it has all exceptions
+//	folder.go    keeps a file that a command replaces, by a hard link
+//	disks.go     finds the store on the file's own disk
+//	workdir.go   keeps a file that a node replaces in a workdir, by a copy
 //	edits.go     holds one copy of a file that the tasks of a stage edit at each run
 //	store.go     gives each kept file its name
 //	owner.go     notes who may let a kept file expire
 //	expire.go    lists, counts and deletes kept files
 //	space.go     compares them with the free space
 //
-// The callers decide which files must be kept, and which ones are theirs. This package knows neither records nor jobs.
+// The callers decide whether a file may be replaced at all, and say which files are theirs. This package knows neither records nor jobs.
 //
 // Each note is an empty folder. So no program that counts or reads the kept files meets one, a note is never half written, and machines that
 // share the disk need no lock.
@@ -20,6 +21,8 @@
 //	DAY/PATH                            a kept file. DAY is as in 2026-03-04, then 2026-03-04.2 and so on, or "undated", which only 0 expires
 //	DAY/.lanjobs-notes/ID.SIZE.OWNER/   who has kept it. ID stands for PATH. OWNER is "user", RECORD-SOURCES for a line with --sync, or
 //	                                    timed-RESULTS-LINE-SECONDS for any other command with --keep-replaced
+//	.lanjobs-disks/DIR/.lanjobs-replaced/   a pointer: DIR is on another disk, and has a store of its own
+//	.lanjobs-notes/originals/           the user has been told that originals are kept here
 //	.lanjobs-notes/ID.STAGE.SUM/        in a workdir: a task has left the file with this content
 //	.lanjobs-notes/ID.STAGE.SUM.DAY/    in a workdir: the copy of that day gives way to the stage's next edit
 //	SUM-NAME                            a file that 0.7.0 has kept in a workdir. It stays, like all that people put beside the days
@@ -28,7 +31,8 @@
 //
 // # When something fails
 //
-//	a file cannot be kept     it stays in its place, and the caller must not replace it
+//	a file cannot be kept     it stays in its place
+//	the rename fails          the file is back in its place, and no longer kept. In a workdir, the copy stays
 //	a power cut               the file is in its place, or kept, or both. A note without its file means nothing
 //	two writers at once       each claims a name with an operation that only one can win
 //	a note is lost            the file has no known owner, like those that 0.7.0 has kept

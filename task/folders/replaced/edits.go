@@ -52,8 +52,8 @@ func (s *store) dropNotes(drop func(editNote) bool) {
 	}
 }
 
-// KeepEdit keeps a copy of a version that has changed while a task of an editor ran. It deletes the editor's earlier copy of that file.
-func (w Workdir) KeepEdit(v Version, by Editor) (Kept, error) {
+// keepEdit keeps a copy of a version that has changed while a task of an editor ran. It deletes the editor's earlier copy of that file.
+func (w Workdir) keepEdit(v Version, by Editor) (Kept, error) {
 	s, err := create(w.Root)
 	if err != nil {
 		return Kept{}, err
@@ -63,7 +63,7 @@ func (w Workdir) KeepEdit(v Version, by Editor) (Kept, error) {
 	earlier := s.editNotes()
 	kept, isNew, err := w.keepOnce(s, v)
 	if err != nil || !isNew {
-		return Kept{Path: path.Join(DirName, kept)}, err
+		return w.keptAs(kept, false), err
 	}
 	note.day = dayOf(kept)
 	_ = s.addNote(note.path()) // without it, this copy stays
@@ -73,7 +73,7 @@ func (w Workdir) KeepEdit(v Version, by Editor) (Kept, error) {
 			s.dropCopy(v.Name, old)
 		}
 	}
-	return Kept{Path: path.Join(DirName, kept), IsNew: true}, nil
+	return w.keptAs(kept, true), nil
 }
 
 // dropCopy deletes the copy that a note names, unless that has another content by now.

@@ -32,6 +32,8 @@ func (a *Amount) add(size int64) {
 	a.Bytes += size
 }
 
+func (a Amount) plus(b Amount) Amount { return Amount{a.Files + b.Files, a.Bytes + b.Bytes} }
+
 // walk calls visit for all that is in and below a folder, except for notes and for what cannot be read. Names begin below the folder.
 func walk(dir string, visit func(name string, info fs.FileInfo)) {
 	top := dir + string(filepath.Separator) // so that it may be a link
@@ -49,8 +51,16 @@ func walk(dir string, visit func(name string, info fs.FileInfo)) {
 	})
 }
 
-// Count returns how much is kept, by anybody.
-func (f Folder) Count() (sum Amount) {
+// Count returns how much is kept, by anybody, on all disks.
+func (f Folder) Count() Amount {
+	sum := f.countHere()
+	for _, dir := range f.otherDisks() {
+		sum = sum.plus(f.below(dir).countHere())
+	}
+	return sum
+}
+
+func (f Folder) countHere() (sum Amount) {
 	walk(f.Path(), func(_ string, info fs.FileInfo) {
 		if !info.IsDir() {
 			sum.add(info.Size())
@@ -60,7 +70,15 @@ func (f Folder) Count() (sum Amount) {
 }
 
 // CountOwn returns how much of what is kept may expire. isOwn is as for Expire.
-func (f Folder) CountOwn(isOwn func(File) bool) (sum Amount) {
+func (f Folder) CountOwn(isOwn func(File) bool) Amount {
+	sum := f.countOwnHere(isOwn)
+	for _, dir := range f.otherDisks() {
+		sum = sum.plus(f.below(dir).countOwnHere(ownedBelow(dir, isOwn)))
+	}
+	return sum
+}
+
+func (f Folder) countOwnHere(isOwn func(File) bool) (sum Amount) {
 	s, err := open(linkedDir(f.Dir))
 	if err != nil {
 		return sum
@@ -80,6 +98,30 @@ func (f Folder) CountOwn(isOwn func(File) bool) (sum Amount) {
 // Expire deletes the caller's files that have been kept for at least some time, and returns how much that was. It leaves alone what lies
 // beside the folders of the days: the files that people have put there, and those that 0.7.0 has kept in a workdir.
 func (f Folder) Expire(after time.Duration, isOwn func(File) bool) (deleted Amount, err error) {
+	for _, dir := range f.otherDisks() {
+		other := f.below(dir)
+		some, failure := other.expireHere(after, ownedBelow(dir, isOwn))
+		deleted = deleted.plus(some)
+		err = cmp.Or(err, failure)
+		if some.Files > 0 && other.removeIfEmpty() {
+			f.removePointer(dir)
+		}
+	}
+	some, failure := f.expireHere(after, isOwn)
+	deleted = deleted.plus(some)
+	if deleted.Files > 0 {
+		f.removeIfEmpty()
+	}
+	return deleted, cmp.Or(err, failure)
+}
+
+// removeIfEmpty removes the folder's own store if nothing is left in it, and reports whether it has. A link stays.
+func (f Folder) removeIfEmpty() bool {
+	info, err := os.Lstat(f.Path())
+	return err == nil && info.IsDir() && fileop.Remove(f.Path()) == nil
+}
+
+func (f Folder) expireHere(after time.Duration, isOwn func(File) bool) (deleted Amount, err error) {
 	s, err := open(linkedDir(f.Dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return deleted, nil
@@ -87,13 +129,12 @@ func (f Folder) Expire(after time.Duration, isOwn func(File) bool) (deleted Amou
 	if err != nil {
 		return deleted, err
 	}
+	defer s.close()
 	for _, name := range s.days() {
 		err = cmp.Or(err, s.expireDay(name, f.Clock.Wall(), after, isOwn, &deleted))
 	}
-	s.close()
-	info, missing := os.Lstat(f.Path())
-	if deleted.Files > 0 && missing == nil && info.IsDir() {
-		_ = fileop.Remove(f.Path()) // it fails if anything is left
+	if deleted.Files > 0 && len(s.days()) == 0 {
+		s.removeEmpty(originalsNote)
 	}
 	return deleted, err
 }
@@ -101,7 +142,7 @@ func (f Folder) Expire(after time.Duration, isOwn func(File) bool) (deleted Amou
 // SayExpired tells the user what Expire has returned.
 func (f Folder) SayExpired(deleted Amount, err error, say func(format string, args ...any)) {
 	if deleted.Files > 0 {
-		say("lanjobs: --keep-replaced has deleted %s from %s", deleted, task.ShowFile(f.Path()))
+		say("lanjobs: --keep-replaced has deleted %s from %s", deleted, f.Show())
 	}
 	if err != nil {
 		say("lanjobs: note: --keep-replaced cannot delete all expired files: %v", err)

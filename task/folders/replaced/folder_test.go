@@ -63,9 +63,19 @@ func wantKept(t *testing.T, dir string, want map[string]string) {
 
 func mustKeep(t *testing.T, f Folder, name, text string, owner Owner) string {
 	t.Helper()
-	kept, err := f.Keep(put(t, f.Dir, name, text), owner)
+	put(t, f.Dir, name, text)
+	kept, err := Replace(changeOf(t, f, name, owner))
 	must(t, err)
-	return kept
+	return kept.Path
+}
+
+// changeOf returns a Replacement without a draft. Like a command, it follows the links on the way to the file.
+func changeOf(t *testing.T, f Folder, name string, owner Owner) Replacement {
+	t.Helper()
+	root, err := os.OpenRoot(filepath.Dir(filepath.Join(f.Dir, name)))
+	must(t, err)
+	t.Cleanup(func() { _ = root.Close() })
+	return Replacement{Root: root, Name: filepath.Base(name), Keeper: f.KeeperFor(owner)}
 }
 
 func ownedBy(owner Owner) func(File) bool { return func(f File) bool { return f.Owner == owner } }

@@ -2,7 +2,20 @@
 
 package replaced
 
-import "syscall"
+import (
+	"fmt"
+	"os"
+	"syscall"
+)
 
 // errOtherDisk is the error of a rename from one disk to another.
 const errOtherDisk = syscall.EXDEV
+
+// diskOf returns an id of the file system that has a folder, or "" if it is not known.
+func diskOf(dir string) string {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(info.Sys().(*syscall.Stat_t).Dev)
+}

@@ -13,6 +13,9 @@ import (
 // notesDir is the folder that has the notes. That of a day has one note for each of its files: ID.SIZE.OWNER.
 const notesDir = ".lanjobs-notes"
 
+// originalsNote says that the user has been told that the store keeps originals.
+const originalsNote = notesDir + "/originals"
+
 // Owner says who may let a kept file expire. It consists of letters, digits and dashes.
 type Owner string
 

@@ -1,6 +1,7 @@
 package replaced
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -97,6 +98,9 @@ func (s *store) makeDirs(day, dir string) error {
 	}
 	return s.makeDir(path.Join(day, dir), dir)
 }
+
+// draftName returns a new name for a file that is not complete yet.
+func draftName() string { return ".lanjobs-" + rand.Text() + ".part" }
 
 // putFunc gives a file a name in the store. Its error is fs.ErrExist if the name is taken.
 type putFunc func(kept string) error

@@ -1,7 +1,6 @@
 package replaced
 
 import (
-	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -9,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -23,7 +23,7 @@ type Workdir struct {
 	Now  time.Time // in the time zone of this machine
 }
 
-// Version is a file of a workdir with the content that it had at some time.
+// Version is a file with the content that it had at some time.
 type Version struct {
 	Name     string // with slashes
 	Size     int64
@@ -56,15 +56,49 @@ func read(root *os.Root, name string) (Version, error) {
 	return Version{Name: name, Size: size, Sum: task.Sum(fmt.Sprintf("%x", hash.Sum(nil))), Modified: info.ModTime(), mode: info.Mode()}, err
 }
 
-// Kept says where a version is kept.
-type Kept struct {
-	Path  string // from the workdir, with slashes
-	IsNew bool   // there was no copy before
+// KeeperFor returns a Keeper for the files of the workdir. editorOf returns the Editor whose task has left a version, or "".
+func (w Workdir) KeeperFor(editorOf func(Version) Editor) Keeper { return workdirKeeper{w, editorOf} }
+
+type workdirKeeper struct {
+	Workdir
+	editorOf func(Version) Editor
 }
 
-// Keep copies a version, unless it is kept already. It does not move the file, because another machine may put a job's file in its place at
-// any moment, or run it.
-func (w Workdir) Keep(v Version) (Kept, error) {
+// keep takes only regular files. A link that is replaced leaves its target as it is.
+func (k workdirKeeper) keep(old *oldFile) (Kept, error) {
+	if !old.info.Mode().IsRegular() {
+		return Kept{}, nil
+	}
+	kept, err := k.keepRegular(old)
+	if err != nil {
+		return Kept{}, &KeepError{Dir: DirName, Err: err}
+	}
+	return kept, nil
+}
+
+func (k workdirKeeper) keepRegular(old *oldFile) (Kept, error) {
+	v, err := old.read()
+	if errors.Is(err, fs.ErrPermission) {
+		return k.moveUnreadable(old.Name, old.info.Size())
+	}
+	if err != nil {
+		return Kept{}, err
+	}
+	if editor := k.editorOf(v); editor != "" {
+		return k.keepEdit(v, editor)
+	}
+	return k.keepCopy(v)
+}
+
+// keptAs describes the file that has a name in the workdir's store.
+func (w Workdir) keptAs(name string, isNew bool) Kept {
+	store := filepath.Join(w.Root.Name(), DirName)
+	return Kept{Path: filepath.Join(store, name), Store: store, IsNew: isNew}
+}
+
+// keepCopy copies a version, unless it is kept already. It neither moves nor links the file, because another machine may put a job's file in
+// its place at any moment, or run it, and a task may be writing it.
+func (w Workdir) keepCopy(v Version) (Kept, error) {
 	s, err := create(w.Root)
 	if err != nil {
 		return Kept{}, err
@@ -75,11 +109,11 @@ func (w Workdir) Keep(v Version) (Kept, error) {
 		return Kept{}, err
 	}
 	s.dropNotes(func(n editNote) bool { return n.isCopy() && n.file == idOf(v.Name) && n.sum == idOf(string(v.Sum)) })
-	return Kept{Path: path.Join(DirName, kept), IsNew: isNew}, nil
+	return w.keptAs(kept, isNew), nil
 }
 
-// KeepUnreadable moves a file of another user out of the way.
-func (w Workdir) KeepUnreadable(name string, size int64) (Kept, error) {
+// moveUnreadable moves a file of another user out of the way.
+func (w Workdir) moveUnreadable(name string, size int64) (Kept, error) {
 	s, err := create(w.Root)
 	if err != nil {
 		return Kept{}, err
@@ -87,7 +121,7 @@ func (w Workdir) KeepUnreadable(name string, size int64) (Kept, error) {
 	defer s.close()
 	put := s.claiming(func(kept string) error { return fileop.RenameIn(w.Root, name, path.Join(DirName, kept)) })
 	kept, err := s.add(File{Name: name, Size: size, Owner: User}, w.Now, put, func(string) bool { return false })
-	return Kept{Path: path.Join(DirName, kept), IsNew: true}, err
+	return w.keptAs(kept, true), err
 }
 
 // keepOnce returns the name of a copy in the store.
@@ -95,7 +129,7 @@ func (w Workdir) keepOnce(s *store, v Version) (kept string, isNew bool, err err
 	if kept := s.find(v); kept != "" {
 		return kept, false, nil
 	}
-	draft := ".lanjobs-" + rand.Text() + ".part"
+	draft := draftName()
 	defer func() { _ = fileop.RemoveIn(s.Root, draft) }() // it is gone after a rename
 	if err := w.copyTo(s, draft, v); err != nil {
 		return "", false, err

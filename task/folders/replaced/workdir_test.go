@@ -33,14 +33,14 @@ func TestVersionIsKeptOnceByWritersAtOnceAndOnLaterDays(t *testing.T) {
 	var all sync.WaitGroup
 	for range 16 {
 		all.Go(func() {
-			if kept, err := w.Keep(v); err != nil || kept.Path != DirName+"/"+today+"/sub/a" {
+			if kept, err := w.keepCopy(v); err != nil || kept.Path != filepath.Join(w.Root.Name(), DirName, today, "sub/a") {
 				t.Errorf("%+v: %v", kept, err)
 			}
 		})
 	}
 	all.Wait()
 	w.Now = w.Now.AddDate(0, 0, 1)
-	_, err := w.Keep(v)
+	_, err := w.keepCopy(v)
 	must(t, err)
 	wantKept(t, w.Root.Name(), map[string]string{today + "/sub/a": "mine"})
 }
@@ -52,7 +52,7 @@ func TestCopyOfAnEarlierReleaseCountsButOneThatMayExpireDoesNot(t *testing.T) {
 	const flat = "66be27a535ccc4d7-a"
 	put(t, dir, DirName+"/"+flat, "of 0.7.0")
 	for _, text := range []string{"of a line", "of 0.7.0"} {
-		_, err := w.Keep(versionOf(t, w, "a", text))
+		_, err := w.keepCopy(versionOf(t, w, "a", text))
 		must(t, err)
 	}
 	wantKept(t, dir, map[string]string{flat: "of 0.7.0", today + "/a": "of a line", today + ".2/a": "of a line"})
@@ -62,7 +62,7 @@ func TestFileThatHasChangedSinceItWasReadIsNotKept(t *testing.T) {
 	w := newWorkdir(t)
 	v := versionOf(t, w, "a", "mine")
 	put(t, w.Root.Name(), "a", "sent")
-	if _, err := w.Keep(v); !errors.Is(err, ErrChanged) {
+	if _, err := w.keepCopy(v); !errors.Is(err, ErrChanged) {
 		t.Errorf("got %v", err)
 	}
 	wantKept(t, w.Root.Name(), nil)
@@ -71,7 +71,7 @@ func TestFileThatHasChangedSinceItWasReadIsNotKept(t *testing.T) {
 func TestNoLinkLeadsOutOfAWorkdir(t *testing.T) {
 	w, outside := newWorkdir(t), t.TempDir()
 	systemtest.Symlink(t, outside, filepath.Join(w.Root.Name(), DirName))
-	_, err := w.Keep(versionOf(t, w, "a", "mine"))
+	_, err := w.keepCopy(versionOf(t, w, "a", "mine"))
 	if written, _ := os.ReadDir(outside); err == nil || len(written) > 0 {
 		t.Errorf("wrote %v: %v", written, err)
 	}
@@ -85,10 +85,10 @@ func TestAllUsersOfAWorkdirCanKeepFilesAndEachStaysPrivate(t *testing.T) {
 	w := newWorkdir(t)
 	must(t, w.Root.Chmod(".", shared))
 	must(t, w.Root.WriteFile("a", nil, 0o600))
-	kept, err := w.Keep(versionOf(t, w, "a", "secret"))
+	_, err := w.keepCopy(versionOf(t, w, "a", "secret"))
 	must(t, err)
 	day := DirName + "/" + today
-	for name, want := range map[string]fs.FileMode{DirName: shared, day: shared, day + "/" + notesDir: shared, kept.Path: 0o600} {
+	for name, want := range map[string]fs.FileMode{DirName: shared, day: shared, day + "/" + notesDir: shared, day + "/a": 0o600} {
 		if info, err := w.Root.Stat(name); err != nil || info.Mode() != want {
 			t.Errorf("%s is %v (%v), want the mode %v", name, info, err, want)
 		}

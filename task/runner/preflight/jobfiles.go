@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/folders/replaced"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/sent"
 	"lanjobs/task/system/fileop"
@@ -168,15 +167,14 @@ func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
 	}
 	have = sameContent(root, f)
 	done.IsNew = have == nil
-	if done.IsNew {
-		done.Note, err = s.keepReplaced(root, f)
-	} else { // it only gets another mode or owner. With a new date, the user's own content would count as written by this job
+	if done.IsNew && s.lacksHistory(root, f.Name) {
+		return write{}, errNeedsHistory
+	}
+	if !done.IsNew { // it only gets another mode or owner. With a new date, the user's own content would count as written by this job
 		_ = root.Chtimes(name, time.Time{}, have.ModTime()) // some shares do not allow it
 	}
-	if err != nil {
-		return write{}, fmt.Errorf("keep the file that it would replace in %s: %w", replaced.DirName, err)
-	}
-	if err := fileop.RenameIn(root, name, f.Name); err != nil && !isThere() { // another machine may have been faster
+	done.Note, err = s.replace(root, name, f.Name)
+	if err != nil && !isThere() { // another machine may have been faster
 		return write{}, err
 	}
 	return done, nil

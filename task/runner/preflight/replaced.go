@@ -1,12 +1,12 @@
 package preflight
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
@@ -22,16 +22,14 @@ var errNeedsHistory = errors.New("the history of the workdir is needed")
 // maxLooks is how often a file is read that changes while it is being kept.
 const maxLooks = 20
 
-// keepReplaced keeps the file that f would replace, unless that is lanjobs' own. It returns a line that tells the user, or "".
-func (s *Request) keepReplaced(root *os.Root, f task.File) (note string, err error) {
+// replace gives a draft the name of a job's file. It returns a line that tells the user where the earlier file is, or "".
+func (s *Request) replace(root *os.Root, draft, name string) (note string, err error) {
 	for range maxLooks {
-		note, err = s.keepAsItIs(replaced.Workdir{Root: root, Now: s.Now}, f)
-		if !errors.Is(err, replaced.ErrChanged) {
+		note, err = s.replaceOnce(replaced.Workdir{Root: root, Now: s.Now}, draft, name)
+		hasVanished := errors.Is(err, fs.ErrNotExist) && isMissing(root, name)
+		if !errors.Is(err, replaced.ErrChanged) && !hasVanished {
 			break
 		}
-	}
-	if errors.Is(err, fs.ErrNotExist) && isMissing(root, f.Name) {
-		return "", nil
 	}
 	return note, err
 }
@@ -41,52 +39,33 @@ func isMissing(root *os.Root, name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-func (s *Request) keepAsItIs(w replaced.Workdir, f task.File) (note string, err error) {
-	info, err := w.Root.Lstat(f.Name)
-	if err != nil || !hasContent(info) {
+func (s *Request) replaceOnce(w replaced.Workdir, draft, name string) (note string, err error) {
+	history := cmp.Or(s.History, &sent.History{})
+	var editor replaced.Editor
+	editorOf := func(v replaced.Version) replaced.Editor {
+		editor = cmp.Or(history.EditedBy(v, s.Editor), w.LeftBy(v))
+		return editor
+	}
+	kept, err := replaced.Replace(replaced.Replacement{Root: w.Root, Name: name, Draft: draft, Keeper: w.KeeperFor(editorOf), IsDisposable: history.HasWritten})
+	place := task.ShowFile(kept.Path) + " on " + s.Node
+	switch {
+	case kept.Path == "", editor != "" && !kept.IsNew:
 		return "", err
+	case editor != "":
+		return fmt.Sprintf("lanjobs: note: %s changed while an earlier task ran. If the next task changes it too, only the latest such version is kept. This one is %s\n",
+			task.ShowFile(name), place), err
 	}
-	if s.History == nil {
-		return "", errNeedsHistory
-	}
-	there, err := w.Read(f.Name)
-	if errors.Is(err, fs.ErrPermission) {
-		kept, err := w.KeepUnreadable(f.Name, info.Size())
-		return s.keptNote(w, f, kept), err
-	}
-	if err != nil {
-		return "", err
-	}
-	isThere := there.Sum == sent.SumOf(f) // another machine was faster
-	if isThere || there.Size == 0 || s.History.HasWritten(there) {
-		return "", nil
-	}
-	editor := s.History.EditedBy(there, s.Editor)
-	if editor == "" {
-		editor = w.LeftBy(there)
-	}
-	if editor == "" {
-		kept, err := w.Keep(there)
-		return s.keptNote(w, f, kept), err
-	}
-	kept, err := w.KeepEdit(there, editor)
-	if err != nil || !kept.IsNew {
-		return "", err
-	}
-	return fmt.Sprintf("lanjobs: note: %s changed while an earlier task ran. If the next task changes it too, only the latest such version is kept. This one is %s\n",
-		task.ShowFile(f.Name), s.showKept(w, kept)), nil
+	return fmt.Sprintf("lanjobs: note: the job's file %s has replaced a different one; the earlier file is kept as %s\n", task.ShowFile(name), place), err
+}
+
+// lacksHistory reports whether a file has a name, and the request cannot tell whose it is.
+func (s *Request) lacksHistory(root *os.Root, name string) bool {
+	info, err := root.Lstat(name)
+	return s.History == nil && err == nil && hasContent(info)
 }
 
 // hasContent reports whether anything is lost with a file. A link that is replaced leaves its target as it is.
 func hasContent(info fs.FileInfo) bool { return info.Mode().IsRegular() && info.Size() > 0 }
-
-func (s *Request) keptNote(w replaced.Workdir, f task.File, kept replaced.Kept) string {
-	return fmt.Sprintf("lanjobs: note: the job's file %s has replaced a different one; the earlier file is kept as %s\n", task.ShowFile(f.Name), s.showKept(w, kept))
-}
-
-func (s *Request) showKept(w replaced.Workdir, kept replaced.Kept) string {
-	return task.ShowFile(filepath.Join(w.Root.Name(), kept.Path)) + " on " + s.Node
-}
 
 // Ended describes a task that has ended in a workdir.
 type Ended struct {
