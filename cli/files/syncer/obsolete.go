@@ -58,13 +58,12 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 	results = slices.DeleteFunc(slices.Clone(results), isSource)
 	inOwnFolders := slices.DeleteFunc(e.allResults(), func(c snapshot) bool { return isSource(c) || !isInOwnFolder(c) })
 	earlier := slices.Concat(e.lastResults(), inOwnFolders)
-	earlierByPath, newByPath := run.paths.indexOf(earlier), run.paths.indexOf(results)
-	hasOldName := func(c snapshot) bool { return len(earlierByPath.find(c.path)) > 0 }
+	hasOldName := func(c snapshot) bool { return len(run.paths.findIn(c.path, earlier)) > 0 }
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
 	for _, old := range earlier {
 		isInput := run.line.IsShared != nil && run.line.IsShared(run.paths.abs(old.path))
-		if seen[old.path] || isInput || len(newByPath.find(old.path)) > 0 {
+		if seen[old.path] || isInput || len(run.paths.findIn(old.path, results)) > 0 {
 			continue
 		}
 		seen[old.path] = true
@@ -72,7 +71,7 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 		if err != nil || isDir(there.path) {
 			continue
 		}
-		mayMove := isInOwnFolder(old) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, earlierByPath.find(old.path))
+		mayMove := isInOwnFolder(old) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, earlier))
 		all = append(all, obsoleteResult{there, old.path, mayMove, isVersion})
 	}
 	return all
