@@ -8,6 +8,8 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/transfer"
+	"lanjobs/cli/terminal/exit"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/spec/jobfile"
@@ -16,19 +18,19 @@ import (
 
 // This file has what a retry does about work in place, whose results have replaced the job's inputs in the folder.
 
-// warnOfSecondPass names the files in the current folder that finished tasks would get as their input, although these tasks have made
-// them. In another folder it finds none, so the delivery warns too.
-func warnOfSecondPass(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) {
-	if !j.HasResults {
-		return
+// checkSecondPass looks for files in the current folder that finished tasks would get as their input, although these tasks have made them.
+// Without --second-pass, it refuses a retry that would deliver such results, and warns of any other. The delivery checks again, in any folder.
+func checkSecondPass(ctx context.Context, c *command.Call, j *apitype.JobView, body apitype.RetryBody) error {
+	if !j.HasResults || c.Flags.Bool("second-pass") {
+		return nil
 	}
 	results, err := c.API.Read(ctx, apitype.ListResults.At(j.ID).Where(shardQuery(task.Ref{Stage: body.Stage, Shards: body.Shards})))
 	if err != nil || len(results.Items) == 0 {
-		return
+		return nil
 	}
 	sources, err := transfer.SourcesOf(ctx, c, j.ID, c.Input.Dir, time.Time{})
 	if err != nil {
-		return
+		return nil
 	}
 	var names []string
 	for _, v := range results.Items {
@@ -36,10 +38,15 @@ func warnOfSecondPass(ctx context.Context, c *command.Call, j *apitype.JobView, 
 			names = append(names, task.ShowFile(v.Name))
 		}
 	}
-	if len(names) > 0 {
-		c.Report.Warn("lanjobs: warning: this is a second pass in place: the job has changed %s already, and gets its own result as input.",
-			wording.FirstFew(names, 5, ", "))
+	if len(names) == 0 {
+		return nil
 	}
+	text := "this is a second pass in place: the job has changed " + wording.FirstFew(names, 5, ", ") + " already, and gets its own result as input."
+	if replacesFiles(c) && fetchesResults(c, j) {
+		return &exit.Error{Code: exit.Bad, Detail: text + " Nothing was retried.", Hint: report.Adding(report.PassAgain, "--second-pass").String()}
+	}
+	c.Report.Warn("lanjobs: warning: %s", text)
+	return nil
 }
 
 // withoutOwnResults removes from some names of inputs those whose files now have a result of the job. Call it after comparing the files

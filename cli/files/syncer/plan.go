@@ -19,10 +19,8 @@ type Step struct {
 	stopped task.StopReason // entry.stopped at the time of the verdict
 	// mayBeMarker means that the doubted result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
-	isNewDoubt   bool // the manifest had no doubt about the item before this run
-	wasRewritten bool // its last job has ended with rewrittenWork
-	changedInJob bool
-	isSecondPass bool
+	isNewDoubt   bool    // the manifest had no doubt about the item before this run
+	wasRewritten bool    // its last job has ended with rewrittenWork
 	consent      Consent // the flags that would resolve its refusal
 }
 

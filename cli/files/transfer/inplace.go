@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"lanjobs/cli/files/syncer"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
-	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/text/wording"
 )
 
 // This file recognises an input that the job has replaced with its own result. Such a file is no edit of the user. But a task that runs
-// again may read it, and would then watermark a photo twice. That is a second pass in place, and it is announced.
+// again may read it, and would then watermark a photo twice. That is a second pass in place, and it needs Results.SecondPass.
+
+var errSecondPass = task.NewProblem(task.ErrConflict, "this file was kept: the job has changed it in place already, and its new result is a second pass.", "")
 
 // IsCopyOf reports whether the file at a path has the content of a result. It trusts the date that a delivery gives to a file, so that
 // it need not read a folder of videos. Do not use it to decide that a file may be destroyed.
@@ -83,20 +84,11 @@ func (s *Sources) RerunIsSecondPass(ctx context.Context, v apitype.ResultView, s
 	return isRead && IsCopyOf(ctx, path, v.File)
 }
 
-// warnOfSecondPasses names the files that a second pass has replaced since the last call.
-func (r *Results) warnOfSecondPasses() {
-	r.mu.Lock()
-	names := r.secondPasses
-	r.secondPasses = nil
-	r.mu.Unlock()
-	if len(names) == 0 {
-		return
+// passingAgain returns the step that delivers the results for which errSecondPass was returned.
+func (r *Results) passingAgain() report.Step {
+	flags := []string{"--force", "--second-pass"}
+	if into := r.shownInto(); into != "." {
+		flags = append(flags, "--into", into)
 	}
-	slices.Sort(names)
-	fate := "The earlier content is in " + replaced.Folder{Dir: r.Into}.Show() + "."
-	if r.Expiry.keepsNone() {
-		fate = "With --keep-replaced 0, the earlier content is not kept."
-	}
-	shown := wording.FirstFew(task.Map(names, task.ShowFile), shownKept, ", ")
-	r.Call.Report.Warn("lanjobs: warning: a second pass in place has changed %s again. %s", shown, fate)
+	return r.fetching(report.PassAgain, r.ref(), flags...)
 }

@@ -132,7 +132,9 @@ func TestProcResultsInPlaceAreNoEdits(t *testing.T) {
 	f.wantCommand("retry mark --update --set success.at_least=1", exit.Done)
 	f.Ends(f.node, "mark", task.JobPartial, 0)
 
-	f.wantCommand("retry mark/main/0 --all --yes --wait --force -q", exit.Done, "this is a second pass in place", "a second pass in place has changed a.txt")
+	f.wantCommand("retry mark/main/0 --all --yes --wait --force -q", exit.Bad, "this is a second pass in place", "--second-pass")
+	f.wantFile("a.txt", "a\nmark\n")
+	f.wantCommand("retry mark/main/0 --all --yes --wait --force --second-pass -q", exit.Done)
 	f.wantFile("a.txt", "a\nmark\nmark\n")
 	kept, _ := fs.Glob(os.DirFS(f.Dir), ".lanjobs-replaced/*/a.txt")
 	if len(kept) != 1 {
