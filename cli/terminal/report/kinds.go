@@ -11,7 +11,7 @@ const (
 	SendFiles      StepKind = "To send what is missing"
 	SendFolder     StepKind = "To send this folder"
 	SendItems      StepKind = "To send each task its own"
-	StayHere       StepKind = "To stay in this folder"
+	RunAnywhere    StepKind = "If the command needs none of your files"
 	PassVariables  StepKind = "To pass that on"
 	UseOwnPath     StepKind = "To use the one that your shell finds"
 	EachFolder     StepKind = "To run once for each folder"

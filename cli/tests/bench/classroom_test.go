@@ -151,7 +151,7 @@ func (c *classroom) runList(what string) {
 	for i := range tasks {
 		fmt.Fprintln(&lines, i)
 	}
-	out, diag, code := c.CLI(c.Nodes[c.size-1], lines.String(), "run", "--lines", "-", "-k", "--", "sh", "-c", "sleep 3; printenv LANJOBS_NODE", "sh", "{}")
+	out, diag, code := c.CLI(c.Nodes[c.size-1], lines.String(), "run", "--anywhere", "--lines", "-", "-k", "--", "sh", "-c", "sleep 3; printenv LANJOBS_NODE", "sh", "{}")
 	took, names := time.Since(began), strings.Fields(out)
 	machines := len(slices.Compact(slices.Sorted(slices.Values(names))))
 	c.note(what, "%.0f s on %d machines", took.Seconds(), machines)

@@ -42,7 +42,7 @@ func TestSync(t *testing.T) {
 		fmt.Printf("| the same with one new file | %.1f s | %s kB |\n", took.Seconds(), peak(s))
 	})
 	t.Run("rows", func(t *testing.T) {
-		const sweep = `env -u GOGC time -f %M -o peak lanjobs run --sync --csv grid.csv `
+		const sweep = `env -u GOGC time -f %M -o peak lanjobs run --sync --here --csv grid.csv `
 		const command = ` -- echo '{"loss": {seed}}' >answers 2>said`
 		s := library(t, 0)
 		s.at("a", `{ echo lr,depth,seed; seq -f '0.1,8,%.0f' 100000; } >grid.csv`)

@@ -189,7 +189,7 @@ func TestFlagsInASentenceReachTheGoal(t *testing.T) {
 		{`«» -- echo ::: a`, `--lines FILE`, `"items":\["x"\]`},
 		{`«» -- wc < list`, `--stdin`, `stdin-block`},
 		{`«» -- wc < list`, `--pipe`, `stdin-block`},
-		{`«--set schedule.every=1h» -- true`, `--schedule WHEN`, `"values":\["mini-1"\]`},
+		{`--workdir . «--set schedule.every=1h» -- true`, `--schedule WHEN`, `"values":\["mini-1"\]`},
 		{`«--schedule 0 3 1 1 1» -- true`, `--schedule '0 3 * * *'`, `0 3 \* \* \*`},
 		{`--schedule 1h «--each -» -- wc`, `--each 'in/*.png'`, `in/\*.png`},
 		{`--schedule 1h «--each a.mov» -- wc`, `--each '*.png'`, `\*.png`},

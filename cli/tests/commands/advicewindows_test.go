@@ -104,7 +104,7 @@ func TestAProgramThatIsOnNoPathLeadsToItsFileOrToCmd(t *testing.T) {
 				time.Sleep(time.Second)
 				b.api.play(-1)(j)
 			}
-			b.expect(exit.Bad, "run", "--each", "a.mov", "--", c.program, "{}")
+			b.expect(exit.Bad, "run", "--on", "pc", "--each", "a.mov", "--", c.program, "{}")
 			time.Sleep(time.Minute) // the fake job plays to its end
 			if c.kind == "" {
 				if strings.Contains(b.err.String(), "To run") {

@@ -287,23 +287,6 @@ func TestAttachMentionsInputOnlyIfBytesWait(t *testing.T) {
 	}
 }
 
-func TestAttachWarnsOfAMachineWithItsOwnFolder(t *testing.T) {
-	for flags, warns := range map[string]bool{"": true, "--on nas": true, "--here": false, "--workdir .": false} {
-		synctest.Test(t, func(t *testing.T) {
-			b := newAttachMachine(t)
-			b.api.view.Nodes = append(b.api.view.Nodes, apitype.NodeView{ID: "n2", Name: "nas", State: "ready", OS: "linux", Slots: 1})
-			b.api.Reply(apitype.CheckPath, func(r *http.Request) apitype.List[apitype.PathView] {
-				isMarker := strings.Contains(apitest.BodyOf(apitype.CheckPath, r).Path, ".lanjobs-")
-				return apitype.List[apitype.PathView]{Items: []apitype.PathView{{Node: "n2", Exists: !isMarker}}}
-			})
-			b.expect(exit.Done, slices.Concat([]string{"run", "-q", "--attach"}, strings.Fields(flags), []string{"--", "x"})...)
-			if strings.Contains(b.err.String(), "nas") != warns {
-				t.Errorf("%q: stderr %q", flags, b.err)
-			}
-		})
-	}
-}
-
 func TestStepWaitsForTheJobOfAKilledCommandInItsFolder(t *testing.T) {
 	for name, c := range map[string]struct {
 		orphan    apitype.TiedJob

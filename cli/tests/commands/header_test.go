@@ -15,7 +15,7 @@ const people = "name,town\nanna,berlin\n"
 func TestALineThatNamesNoHeadingMustSayWhatTheFirstRowIs(t *testing.T) {
 	b := newFakeMachine(t)
 	b.write("t.csv", people)
-	for _, line := range []string{"-- echo {1} {2}", "-- echo {}", "-- echo", "--sync -- echo {1}", "--schedule 1h -- echo {1}", "--header=false -- echo"} {
+	for _, line := range []string{"-- echo {1} {2}", "-- echo {}", "-- echo", "--sync --here -- echo {1}", "--schedule 1h -- echo {1}", "--header=false -- echo"} {
 		b.expect(exit.BadUsage, strings.Fields("run --csv t.csv "+line)...)
 		for _, want := range []string{"line 1 (name, town)", "add --header", "add --no-header"} {
 			b.wants("stderr", b.err.String(), want)

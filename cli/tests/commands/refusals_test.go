@@ -41,7 +41,7 @@ func TestRunSaysOnceWhatAMachineLacks(t *testing.T) {
 				time.Sleep(time.Second)
 				b.api.play(-1)(j)
 			}
-			b.expect(c.code, "run", "--", "enc")
+			b.expect(c.code, "run", "--workdir", ".", "--", "enc")
 			if strings.Count(b.err.String(), c.once) != 1 {
 				t.Errorf("%s: stderr %q", name, b.err)
 			}

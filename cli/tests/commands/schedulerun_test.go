@@ -36,6 +36,9 @@ func TestALineThatWorksWorksWithScheduleToo(t *testing.T) {
 			}
 			st := spec.Stages[0]
 			require := strings.Join(task.Map(st.Require, task.Requirement.String), ",")
+			if files == nil { // it stays in its folder
+				require = strings.TrimSuffix(require, ",node in (mini-1)")
+			}
 			if require != want.require || len(st.Programs) != want.programs || st.Resources.NoSlot == want.slot {
 				t.Errorf("--set %s %q: require %q, programs %q, %+v", set, files, require, st.Programs, st.Resources)
 			}

@@ -62,6 +62,10 @@ func (l syncLine) command() []string {
 	if l.Schedule != "" {
 		return []string{"schedule", "trigger", l.Schedule, "--wait"}
 	}
+	namesNoPlace := slices.Contains(l.Args, "--") && !slices.ContainsFunc(l.Args, func(arg string) bool { return arg == "--files" || arg == "--results" })
+	if namesNoPlace { // the upgrade step, which must run no row again
+		return slices.Insert(slices.Clone(l.Args), 1, "--here")
+	}
 	return l.Args
 }
 

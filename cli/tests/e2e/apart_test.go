@@ -94,7 +94,7 @@ func TestProcMachinesApartDiffer(t *testing.T) {
 		`lanjobs run --on a -- sh -c 'for p; do command -v $p; done | wc -l' sh ` + strings.Join(lackedByB, " "):    fmt.Sprintln(len(lackedByB)),
 		`lanjobs run --on b -- sh -c 'for p; do command -v $p; done | wc -l' sh sh ` + strings.Join(lackedByB, " "): "1\n",
 		// The line names no machine, and no file that lanjobs could compare, so that both take part.
-		`seq 12 | lanjobs run --lines - -k -- sh -c '` + m.meet(2) + `; echo $LANJOBS_NODE $(cat n$(echo ote)) # {}' | sort -u`: "a mine\nb ####\n",
+		`seq 12 | lanjobs run --workdir . --lines - -k -- sh -c '` + m.meet(2) + `; echo $LANJOBS_NODE $(cat n$(echo ote)) # {}' | sort -u`: "a mine\nb ####\n",
 	} {
 		c := typeLine(m.Lab, m.Nodes[0], dir, line)
 		if err := c.Wait(); err != nil || c.out.String() != want {

@@ -20,7 +20,6 @@ import (
 type folderLine struct {
 	name, direct, through string
 	says                  []string // what standard error must contain
-	bMayAnswer            bool     // b may answer from its folder, so the line is only expected to say that
 	onlyIfBHasIt          bool     // the line needs a folder on b
 }
 
@@ -42,7 +41,8 @@ const (
 	toolDirectly = `seq 12 | xargs -n 1 ./tool.sh`
 )
 
-var folderLines = []folderLine{
+// namingLines name their files. So even with --workdir, they leave out a machine that has others.
+var namingLines = []folderLine{
 	{name: "lines name files", direct: `cat part*`, through: `lanjobs run --lines names.txt -k -- cat`},
 	{name: "each", direct: `cat part*`, through: `lanjobs run --each 'part*' -k -- cat`},
 	{name: "cells name files", direct: `cat part*`, through: `lanjobs run --csv t.csv -k -- cat {file}`},
@@ -57,15 +57,18 @@ var folderLines = []folderLine{
 	{name: "a script names a script", direct: toolDirectly, through: `seq 12 | lanjobs run --lines - -k -- sh -c './tool.sh {} | cat'`},
 	{name: "shards run a script", direct: toolDirectly, through: `lanjobs run --shards 12 -k -- sh -c './tool.sh $((LANJOBS_SHARD + 1))'`},
 	{name: "single commands read a file", direct: `cat part0[1-6].log`, through: `for f in part0[1-6].log; do lanjobs run -- cat $f; done`},
+}
 
-	{name: "the folder is read but not named", through: `seq 12 | lanjobs run --lines -` + grepScript, says: []string{"lanjobs: b ", "--here"}, bMayAnswer: true},
+var folderLines = []folderLine{
+	{name: "the folder is read but not named", direct: grepDirectly, through: `seq 12 | lanjobs run --lines -` + grepScript, says: []string{"b gets no tasks", "--anywhere"}},
+	{name: "files are written", direct: `seq 12 | xargs -I {} touch new{}`, through: `seq 12 | lanjobs run --lines - -- touch new{}`},
 	{name: "it is sent", direct: grepDirectly, through: `seq 12 | lanjobs run --lines - --files .` + grepScript},
 	{name: "here", direct: grepDirectly, through: `seq 12 | lanjobs run --lines - --here` + grepScript},
 	{name: "here, files are written", direct: `seq 12 | xargs -I {} touch new{}`, through: `seq 12 | lanjobs run --lines - --here -- touch new{}`},
 
-	{name: "b lacks the program", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --lines - -k -- basename`},
-	{name: "b lacks the program of a script", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --lines - -k -- sh -c 'basename {}'`},
-	{name: "b lacks the program behind a wrapper", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --lines - -k -- nice basename {}`},
+	{name: "b lacks the program", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --anywhere --lines - -k -- basename`},
+	{name: "b lacks the program of a script", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --anywhere --lines - -k -- sh -c 'basename {}'`},
+	{name: "b lacks the program behind a wrapper", direct: `seq 12 | xargs -n 1 basename`, through: `seq 12 | lanjobs run --anywhere --lines - -k -- nice basename {}`},
 	{name: "b lacks the program for sent files", direct: `for f in part*; do cut -c 1 $f > ${f%.log}.out; done`,
 		through: `lanjobs run --each 'part*' --results '{.}.out' -- sh -c 'cut -c 1 {} > {.}.out'`},
 
@@ -74,7 +77,7 @@ var folderLines = []folderLine{
 
 	{name: "all use their own files", direct: `cat part01.log $B/part01.log | sort`, through: `lanjobs run --all -k -- cat part01.log | sort`, onlyIfBHasIt: true},
 	{name: "on uses its own files", direct: `cat $B/part*`, through: `lanjobs run --on b --csv t.csv -k -- cat {file}`, onlyIfBHasIt: true},
-	{name: "require uses its own script", direct: `seq 3 | xargs -n 1 $B/tool.sh`, through: `seq 3 | lanjobs run --require node=b --lines - -k -- ./tool.sh`, onlyIfBHasIt: true},
+	{name: "require uses its own script", direct: `seq 3 | xargs -n 1 $B/tool.sh`, through: `seq 3 | lanjobs run --require node=b --workdir . --lines - -k -- ./tool.sh`, onlyIfBHasIt: true},
 }
 
 // A line gives what it gives without lanjobs, although b has other files under the same names or lacks the folder.
@@ -84,8 +87,14 @@ func TestProcAnotherFolderChangesNoResult(t *testing.T) {
 	m := machinesApart(t)
 	other := otherFiles(partFiles())
 	other["tool.sh"].Data = []byte("#!/bin/sh\necho \"else $1\"\n")
+	lines := slices.Concat(namingLines, folderLines)
+	for _, line := range namingLines {
+		line.name += ", in the machines' own folders"
+		line.through = strings.Replace(line.through, "lanjobs run", "lanjobs run --workdir .", 1)
+		lines = append(lines, line)
+	}
 	for where, ofB := range map[string]fstest.MapFS{"b has another folder": other, "b lacks the folder": nil} {
-		for _, line := range folderLines {
+		for _, line := range lines {
 			if ofB != nil || !line.onlyIfBHasIt {
 				t.Run(where+"/"+line.name, func(t *testing.T) { m.compareLines(t, line, partFiles(), ofB) })
 			}
@@ -114,9 +123,6 @@ func (m *apart) compareLines(t *testing.T, line folderLine, ofA, ofB fstest.MapF
 		if !strings.Contains(said, fact) {
 			t.Errorf("%s\ndoes not say %q: %s", line.through, fact, said)
 		}
-	}
-	if line.bMayAnswer {
-		return
 	}
 	want, _ := run(line.direct)
 	for name := range maps.Clone(want) {

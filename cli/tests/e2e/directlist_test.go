@@ -35,6 +35,9 @@ func randomListTrial(r *rand.Rand, node string) (trial, trialForm) {
 	w.files = append(w.files, "last")
 
 	f := trialForm{args: append([]string{"run", "--lines", jobFileName}, onNode(node, false)...)}
+	if node != "a" { // b may lack the folder
+		f.args = append(f.args, "--anywhere")
+	}
 	words, lineEnd := w.words, harness.AnyOf(r, "\n", "\r\n")
 	switch flag {
 	case "--null":

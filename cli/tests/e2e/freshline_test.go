@@ -118,6 +118,8 @@ func (l userLine) text(flags ...string) string {
 		item, name = "{}", "{/.}"
 	}
 	switch l.inputs {
+	case namedInPlace, hiddenInPlace:
+		words = append(words, "--here")
 	case sentByName:
 		words = append(words, "--files job.sh --files lib.sh --files data.txt --files '*.dat' --files '*.json'")
 	case sentWhole:

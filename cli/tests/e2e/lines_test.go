@@ -173,7 +173,7 @@ func TestProcADetachedJobSaysWhatTiesItToItsMachine(t *testing.T) {
 		work := fmt.Sprintf(`[ $LANJOBS_NODE != b ] || touch %[1]s; until [ -e %[1]s ]; do sleep 0.1; done`, m.Gate("b"))
 		return fstest.MapFS{"work.sh": {Data: []byte(work)}, "notes.txt": {Data: []byte(notes)}}
 	}
-	const line = `seq 6 | lanjobs run --detach --lines - -- sh work.sh {}`
+	const line = `seq 6 | lanjobs run --workdir . --detach --lines - -- sh work.sh {}`
 
 	dir := m.folder(t, folder("buy milk"), folder("same"))
 	job, said, _ := finish(m.Lab, dir, line)

@@ -56,7 +56,7 @@ func TestProcAWordThatMayBeNoPathCancelsNoJob(t *testing.T) {
 			l.Found(strings.Fields(machines)...)
 			writeOnLaptop(l, l.Dir)
 			const note, refusal = "differ least", "does not have the same"
-			checkScripts(l, `mkdir laptop; run() { `+l.Dir+`/on-laptop lanjobs run "$@"; }; `, []scriptCase{
+			checkScripts(l, `mkdir laptop; run() { `+l.Dir+`/on-laptop lanjobs run --workdir . "$@"; }; `, []scriptCase{
 				{`touch laptop/x; run -- sh -c 'echo a.b | cut -d . -f 1'`, "a\n", note},
 				{`mkdir mnt laptop/mnt; touch mnt/video; run --workdir $PWD/mnt -- find . -type f`, "./video\n", note},
 				{`mkdir mnt laptop/mnt; touch mnt/video; run -- ls $PWD/mnt`, "video\n", note},
@@ -103,9 +103,9 @@ func TestProcAnOldCopyLeavesTheWorkToOthers(t *testing.T) {
 	}
 	onLaptop := "mkdir laptop; cp lib laptop; " + m.Dir + "/on-laptop "
 	for _, line := range []string{
-		"seq 6 | lanjobs run --lines - -k -- sh main.sh",
+		"seq 6 | lanjobs run --workdir . --lines - -k -- sh main.sh",
 		// No machine has the same ".", and lib must choose anyway.
-		"lanjobs logs -f $(" + onLaptop + "lanjobs run --detach --shards 6 -- grep . lib)",
+		"lanjobs logs -f $(" + onLaptop + "lanjobs run --workdir . --detach --shards 6 -- grep . lib)",
 	} {
 		c := typeLine(m.Lab, m.Nodes[0], m.folder(t, project("new"), project("old")), line)
 		if err := c.Wait(); err != nil || strings.Count(c.out.String(), "new") != 6 {

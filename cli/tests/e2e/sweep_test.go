@@ -60,17 +60,17 @@ func TestProcRows(t *testing.T) {
 		count="echo >> $log"; ran() { echo ran $(wc -l < $log); : > $log; }
 		`
 	for name, test := range map[string]struct{ script, want string }{
-		"edited list": {`line() { lanjobs run --sync --name edited -k --csv "$1" -- sh -c "$count; echo {x}{y}; echo e{x} >&2" 2>&1 | grep -v '^lanjobs\|^[0-9][0-9]:' | xargs; ran; }
+		"edited list": {`line() { lanjobs run --sync --here --name edited -k --csv "$1" -- sh -c "$count; echo {x}{y}; echo e{x} >&2" 2>&1 | grep -v '^lanjobs\|^[0-9][0-9]:' | xargs; ran; }
 			line grid.csv; lanjobs rm --yes edited > /dev/null
 			printf '\xef\xbb\xbfy;x\r\nb;2\r\nc;3\r\nb;2\r\n' > grid.csv; line grid.csv
 			printf 'x\ty\n1\ta\n2\tb\n' > other.tsv; line other.tsv
 			printf 'x,y,z\n1,a,0\n' > grid.csv; line grid.csv`,
 			"1a e1 2b e2\nran 2\n2b e2 3c e3 2b e2\nran 2\n1a e1 2b e2\nran 0\n1a e1\nran 1\n"},
-		"whole row": {`line() { lanjobs run --sync -k --csv grid.csv --header -- echo {}; }
-			line; printf 'y,x\na,1\n' > grid.csv; line; lanjobs run --sync --csv grid.csv --header -- echo {#}; echo $?`,
+		"whole row": {`line() { lanjobs run --sync --here -k --csv grid.csv --header -- echo {}; }
+			line; printf 'y,x\na,1\n' > grid.csv; line; lanjobs run --sync --here --csv grid.csv --header -- echo {#}; echo $?`,
 			"1,a\n2,b\na,1\n2\n"},
-		"failed row": {`line() { lanjobs run --sync -o json --lines - -- sh -c "$count; printf '\377'; [ {} = a ]" | grep -o '"state":"[a-z]*"\|"stdout_base64":"[^"]*"' | xargs; }
-			printf 'a\nb\n' | line; ran; printf 'a\nb\n' | line > /dev/null; ran; echo b | lanjobs run --sync --lines - -- false; echo $?`,
+		"failed row": {`line() { lanjobs run --sync --here -o json --lines - -- sh -c "$count; printf '\377'; [ {} = a ]" | grep -o '"state":"[a-z]*"\|"stdout_base64":"[^"]*"' | xargs; }
+			printf 'a\nb\n' | line; ran; printf 'a\nb\n' | line > /dev/null; ran; echo b | lanjobs run --sync --here --lines - -- false; echo $?`,
 			"state:succeeded stdout_base64:/w== state:failed stdout_base64:/w==\nran 2\nran 1\n1\n"},
 		"whole folder": {`echo "$count; mkdir -p out; echo \$1 > out/\$1; echo \$1 > \$1.log" > fit.sh
 			line() { lanjobs run --sync --csv grid.csv --files . --results 'out/{x}' --reports '{x}.log' -o csv -- sh fit.sh {x}; }
@@ -78,8 +78,13 @@ func TestProcRows(t *testing.T) {
 			cp two.csv copy.csv; rm out/2; line | grep -c '"out/'; ran; echo >> fit.sh; line > /dev/null; ran`,
 			"ran 2\nran 1\n3\nran 1\nran 3\n"},
 		"own files": {`echo 1 > a; echo 2 > b; line() { lanjobs run --sync -k --csv grid.csv "$@" -- sh -c "$count; cat {y}" | xargs; ran; }
-			line --files {y}; echo 3 > b; line --files {y}; line; echo 4 > a; line; rm b; line --files {y}`,
+			line --files {y}; echo 3 > b; line --files {y}; line --here; echo 4 > a; line --here; rm b; line --files {y}`,
 			"1 2\nran 2\n1 3\nran 1\n1 3\nran 2\n4 3\nran 1\n4\nran 1\n"},
+		"files that are only compared": {`mkdir lib; echo 1 | tee lib/rate a.cfg b.cfg > /dev/null
+			line() { lanjobs run --sync --here -k --csv grid.csv "$@" -- sh -c "$count; cat \$(echo lib)/rate | sed s/^/{x}:/" | xargs; ran; }
+			set -- --files . ; line "$@"; line "$@"; echo 3,c >> grid.csv; line "$@"; echo 2 > lib/new; echo 5 > lib/rate; line "$@"
+			touch c.cfg; set -- --name own --files {y}.cfg; line "$@" > /dev/null; echo 2 > b.cfg; line "$@"`,
+			"1:1 2:1\nran 2\n1:1 2:1\nran 0\n1:1 2:1 3:1\nran 1\n1:5 2:5 3:5\nran 3\n1:5 2:5 3:5\nran 1\n"},
 		"own file matches the results": {`line() { echo a.txt | lanjobs run --sync --lines - --files {} --results '*.txt' -- cp {} copy.txt; cat copy.txt; }
 			echo 1 > a.txt; line; echo 22 > a.txt; line`,
 			"1\n22\n"},
@@ -87,23 +92,23 @@ func TestProcRows(t *testing.T) {
 			line() { lanjobs run --sync --each '*.in' --files {.}.cfg --results {.}.out -- sh -c "$count; cat {} {.}.cfg > {.}.out"; ran; }
 			line; echo 2 > b.cfg; line; cat b.out`,
 			"ran 2\nran 1\n1\n2\n"},
-		"single command": {`echo "$count; cp input \$1; cat input" > make.sh; echo 1 > input; line() { lanjobs run --sync -- sh make.sh output input; ran; }
+		"single command": {`echo "$count; cp input \$1; cat input" > make.sh; echo 1 > input; line() { lanjobs run --sync --here -- sh make.sh output input; ran; }
 			line; line; echo 2 > input; line; cp -r ../work ../moved; cd ../moved; line`,
 			"1\nran 1\n1\nran 0\n2\nran 1\n2\nran 0\n"},
 		// lanjobs looks at the shared file before it prints a row. The next two scripts put the second row's write after and around that look.
 		"outputs of a plain run": {`echo "$count; until [ \$1 = 1 -o -s $log.printed ]; do sleep 0.05; done; echo \$1 | tee \$2; echo same > \$3" > fit.sh
 			line() { lanjobs run "$@" -k --csv grid.csv -- sh fit.sh {x} {x}.out all.out > $log.printed; ran; }
-			line; for run in 1 2 3; do line --sync; done`,
+			line; for run in 1 2 3; do line --sync --here; done`,
 			"ran 2\nran 2\nran 2\nran 0\n"},
 		"shared output is empty when a row ends": {`echo same > all.out; echo "$count; echo \$1; case \$1 in
 				1) until [ -e \$2 -a ! -s \$2 ]; do sleep 0.05; done;;
 				2) { until [ -s $log.printed ]; do sleep 0.05; done; echo same; } > \$2;; esac" > fit.sh
-			line() { lanjobs run --sync -k --csv grid.csv -- sh fit.sh {x} all.out 2>&1 > $log.printed | grep -o 'note: all.out changed'; ran; }
+			line() { lanjobs run --sync --here -k --csv grid.csv -- sh fit.sh {x} all.out 2>&1 > $log.printed | grep -o 'note: all.out changed'; ran; }
 			line; line; line; rm all.out; line; line`,
 			strings.Repeat("note: all.out changed\nran 2\n", 3) + "ran 2\nran 0\n"},
 		// In any order, rows run again exactly if the run before has said so, and has failed.
 		"shared output in any order": {`echo same > all.out; echo "$count; echo same > \$2" > fit.sh; announced=1; for run in 1 2 3 4; do
-			lanjobs run --sync --csv grid.csv -- sh fit.sh {x} all.out 2> $log.said; code=$?; [ $(ran | grep -vc 'ran 0') = $announced ] && echo right
+			lanjobs run --sync --here --csv grid.csv -- sh fit.sh {x} all.out 2> $log.said; code=$?; [ $(ran | grep -vc 'ran 0') = $announced ] && echo right
 			announced=$(grep -c 'note: all.out changed' $log.said); [ $code = $announced ] || echo exit $code; done; cat all.out`,
 			strings.Repeat("right\n", 4) + "same\n"},
 		"plain run, and one more row": {`echo "$count; echo \$1 > \$1.out" > fit.sh; set -- --csv grid.csv --files . --results {x}.out -- sh fit.sh {x}
@@ -116,13 +121,13 @@ func TestProcRows(t *testing.T) {
 		"input is a result": {`echo 1 > data; set -- --files data --results data -- sh -c 'echo 2 >> data'
 			lanjobs run --sync "$@"; echo $?; lanjobs run --sync --force "$@"; cat data; ls -A | grep -c replaced; true`,
 			"1\n1\n2\n0\n"},
-		"named folder": {`echo "$count; mkdir -p \$1" > make.sh; line() { lanjobs run --sync -- sh make.sh inbox; ran; }
+		"named folder": {`echo "$count; mkdir -p \$1" > make.sh; line() { lanjobs run --sync --here -- sh make.sh inbox; ran; }
 			line; line; touch inbox/new; line; line`,
 			"ran 1\nran 0\nran 1\nran 1\n"},
 		"nothing to gain in place": {`echo 1 > a.in; touch -d yesterday a.in; for run in 1 2; do
 			lanjobs run --sync --force --each '*.in' --results {} -- sh -c "$count; touch {}"; ran; done`,
 			"ran 1\nran 0\n"},
-		"typo and undo": {`line() { echo "$count; $1" > fit.sh; lanjobs run --sync -k --csv grid.csv -- sh fit.sh {x} | xargs; ran; }
+		"typo and undo": {`line() { echo "$count; $1" > fit.sh; lanjobs run --sync --here -k --csv grid.csv -- sh fit.sh {x} | xargs; ran; }
 			line 'echo $1'; line 'exit 1'; line 'echo $1'`,
 			"1 2\nran 2\n\nran 2\n1 2\nran 0\n"},
 		"report of a removed row": {`line() { lanjobs run --sync --csv grid.csv --reports 'log/{x}' -- touch log/{x} 2>&1 | grep -o 'old reports.*'; }
@@ -136,15 +141,15 @@ func TestProcRows(t *testing.T) {
 			line; touch set/1; line; echo 2 > b; line; echo 2 > set/7; line`,
 			"ran 2\nran 0\nran 1\nran 2\n"},
 		"two sweeps": {`echo "$count; echo one" > one.sh; echo "$count; echo two" > two.sh
-			for script in one two one two; do lanjobs run --sync -k --csv grid.csv --header -- sh $script.sh; done | xargs; ran`,
+			for script in one two one two; do lanjobs run --sync --here -k --csv grid.csv --header -- sh $script.sh; done | xargs; ran`,
 			"one one two two one one two two\nran 4\n"},
-		"large output": {`line() { lanjobs run --sync -k --csv grid.csv -- sh -c "$count; seq {x} 2000000" | cksum; }
+		"large output": {`line() { lanjobs run --sync --here -k --csv grid.csv -- sh -c "$count; seq {x} 2000000" | cksum; }
 			want=$({ seq 1 2000000; seq 2 2000000; } | cksum); [ "$(line)" = "$want" ] && [ "$(line)" = "$want" ] && ran`,
 			"ran 2\n"},
-		"interrupted": {`set -- run --sync -k --csv grid.csv -- sh -c "$count; [ {x} = 1 ] || until [ -e $log.go ]; do sleep 0.05; done; echo {y}"
+		"interrupted": {`set -- run --sync --here -k --csv grid.csv -- sh -c "$count; [ {x} = 1 ] || until [ -e $log.go ]; do sleep 0.05; done; echo {y}"
 			env lanjobs "$@" > first & until [ -s first ]; do sleep 0.05; done; kill $!; wait; touch $log.go; lanjobs "$@"; ran`,
 			"a\nb\nran 2\n"},
-		"schedule": {`echo 1 > input; lanjobs run --name nightly --schedule 300d --sync -- sh -c "$count; cat input" 2>&1 | grep -o 'change of input'
+		"schedule": {`echo 1 > input; lanjobs run --name nightly --schedule 300d --sync --here -- sh -c "$count; cat input" 2>&1 | grep -o 'change of input'
 			for text in 1 1 2; do echo $text > input; lanjobs schedule trigger nightly --wait > /dev/null; ran; done`,
 			"change of input\nran 1\nran 0\nran 1\n"},
 	} {

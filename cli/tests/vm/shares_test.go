@@ -71,7 +71,7 @@ func (c *vmCluster) leavesShardsToOthersWhileNFSHangs() {
 	c.afterwards("iptables -D" + rule + "; stat -f " + share)
 
 	said, code := c.Command("env", "-C", share, c.Exe, "run", "--data-dir", c.a.Dir, "--name", "hang", "--timeout", vmPatience.String(),
-		"--set", "placement.prefer=[node=pc]", "--each", "*.txt", "--", "cat", "{}")
+		"--workdir", ".", "--set", "placement.prefer=[node=pc]", "--each", "*.txt", "--", "cat", "{}")
 	if code != 0 {
 		c.T.Fatalf("exit %d\n%s", code, said)
 	}

@@ -53,3 +53,17 @@ func TestRefusalAnswersOnlyStagesThatSearchInTheSameWay(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusalOfACallersFolderBlocksNoJobInTheMachinesOwn(t *testing.T) {
+	own := task.StageSpec{Workdir: "/home/me", MissingWorkdir: task.WorkdirElsewhere}
+	typedOn := func(machine string) *task.StageSpec {
+		st := own
+		st.WorkdirIsCallers = true
+		st.WorkdirMounts = []task.WorkdirMount{{Machine: machine}}
+		return &st
+	}
+	refused := plan.NeedsKey(typedOn("a"))
+	if refused == plan.NeedsKey(&own) || refused == plan.NeedsKey(typedOn("b")) {
+		t.Errorf("the refusal %s counts for a job that means another folder", refused)
+	}
+}

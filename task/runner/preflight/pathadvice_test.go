@@ -71,7 +71,7 @@ func TestAWorkdirOfAnotherSystemIsMissing(t *testing.T) {
 	}
 	for _, dir := range dirs {
 		err := prepareIn(t, dir, "uname")
-		if err == nil || !strings.Contains(err.Error(), "no such directory "+dir) || !strings.Contains(err.Error(), "--workdir=") {
+		if err == nil || !strings.Contains(err.Error(), "no such directory "+dir) || !strings.Contains(err.Error(), "--anywhere") {
 			t.Errorf("%s: %v", dir, err)
 		}
 	}

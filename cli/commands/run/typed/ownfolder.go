@@ -17,8 +17,6 @@ import (
 // This file keeps a command in the caller's folder. Machines that are known not to share it are excluded by placement, so they get no
 // task. The others check task.StageSpec.WorkdirIsCallers themselves.
 
-const runAnywhere report.StepKind = "If the command needs none of your files"
-
 // folderRule says how a job is kept in the caller's folder.
 type folderRule struct {
 	applies bool
@@ -145,7 +143,7 @@ func (s *surroundings) refuse(c *command.Call, req *request.Request) error {
 	if req.Place.Here {
 		lines = append(lines, "To send the folder, write --files . instead of --here; if the command needs no file, --anywhere; to run in this process, --local")
 	} else {
-		anywhere := request.Correction{With: []string{"--anywhere"}}.Step(runAnywhere, c, req)
+		anywhere := request.Correction{With: []string{"--anywhere"}}.Step(report.RunAnywhere, c, req)
 		lines = append(lines, s.waysOut(req, anywhere)...)
 	}
 	return c.Usage("%s", strings.Join(lines, "\n"+exit.Indent))
@@ -183,7 +181,7 @@ func (f *file) idleNote(req *request.Request, s *surroundings, st *task.StageSpe
 	if len(idle) > 1 {
 		what = "%s get no tasks, because the command runs in this folder, and they do not share it."
 	}
-	lines := append([]string{fmt.Sprintf(what, roster.AndList(idle))}, s.waysOut(req, report.Adding(runAnywhere, "--anywhere"))...)
+	lines := append([]string{fmt.Sprintf(what, roster.AndList(idle))}, s.waysOut(req, report.Adding(report.RunAnywhere, "--anywhere"))...)
 	return strings.Join(lines, "\n"+exit.Indent)
 }
 
