@@ -2,8 +2,8 @@ package task
 
 import "slices"
 
-// A folder entry is a File that stands for a folder, as in a tar archive. A folder needs one if it is empty, or if it is an item. An
-// input's entry needs no Sum, because nothing is fetched for it. A result's entry has EmptySum, and is stored like an empty file.
+// A folder entry is a File that stands for a folder, as in a tar archive. An empty folder's entry has no Sum among the inputs, because
+// nothing is fetched for it, and EmptySum among the results. An item's entry has the Size and Sum of its archive (package folderitem).
 
 // folderMode marks a folder entry in File.Mode. It has the value of S_IFDIR.
 const folderMode = 0o040000

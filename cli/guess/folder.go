@@ -100,7 +100,8 @@ func (f *privateFolder) writes(name string) bool {
 // gets reports whether the folder starts with a file, or with a file in a folder of this name.
 func (f *privateFolder) gets(name string) bool {
 	leadsToIt := func(l task.Link) bool { return names.IsWithin(strings.ToLower(name), strings.ToLower(l.Name)) }
-	return f.sent.has(name) || slices.ContainsFunc(f.Links, leadsToIt) || f.receives(name)
+	holdsIt := func(item task.File) bool { return item.IsFolder() && !f.isSetup && names.IsWithin(name, item.Name) }
+	return f.sent.has(name) || slices.ContainsFunc(f.ItemFiles, holdsIt) || slices.ContainsFunc(f.Links, leadsToIt) || f.receives(name)
 }
 
 // receives reports whether a name may be among the results that the task gets from earlier stages.

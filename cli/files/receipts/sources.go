@@ -31,7 +31,7 @@ func SourcesAt(ctx context.Context, paths []string) Sources {
 	s := Sources{Count: len(paths)}
 	var dates, sums []string
 	for _, path := range paths {
-		stamp, err := syncer.StampOf(path)
+		stamp, err := syncer.StampOfSource(path)
 		if err != nil {
 			return Outdated()
 		}

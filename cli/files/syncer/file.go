@@ -17,16 +17,16 @@ type file struct {
 	Stamp
 	sum  task.Sum // "" if it cannot be read
 	read bool
-	// sumOfRow is set if the file stands for a row.
-	sumOfRow func(context.Context) task.Sum
+	// sumOfParts is set if the file stands for a row or a folder.
+	sumOfParts func(context.Context) task.Sum
 }
 
 // checksum returns the file's checksum, or "" if the file cannot be read. The first call computes it, and later calls return the cached value.
 func (f *file) checksum(ctx context.Context) task.Sum {
 	switch {
 	case f.read:
-	case f.sumOfRow != nil:
-		f.sum = f.sumOfRow(ctx)
+	case f.sumOfParts != nil:
+		f.sum = f.sumOfParts(ctx)
 	default:
 		f.sum = SumOf(ctx, f.path)
 	}

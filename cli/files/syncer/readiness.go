@@ -27,6 +27,12 @@ func (sc *scanner) checkSendable(s *Step) {
 			return
 		}
 	}
+	if t := sc.treeOf(s.Item); t != nil {
+		t.checkSendable(s)
+	}
+	if s.Action != Start {
+		return
+	}
 	var first openFailure
 	for _, files := range s.Inputs() {
 		if first.err == nil {

@@ -64,10 +64,13 @@ func (i Item) Show() string {
 	return task.ShowFile(i.Row.Text)
 }
 
-// stampOf returns the current stamp of an item's file, or the combined stamp of a row's files.
+// stampOf returns the current stamp of an item's file or folder, or the combined stamp of a row's files.
 func (sc *scanner) stampOf(i Item) (Stamp, error) {
 	if i.Row != nil {
 		return sc.stampOfRow(i.Row).Stamp, nil
+	}
+	if t := sc.treeOf(i); t != nil {
+		return t.stamp()
 	}
 	return StampOf(i.Path)
 }

@@ -8,11 +8,12 @@ import (
 	"lanjobs/task"
 )
 
-// scanner stats and hashes sources and results. It lets a row stand for a file (rows.go), and caches large sources and long lists of files
+// scanner stats and hashes sources and results. It lets a row or a folder stand for a file (rows.go, tree.go), and caches large sources and long lists of files
 // (scancache.go). It writes nothing.
 type scanner struct {
 	paths   *pathResolver
 	rows    map[string]*Row  // by their manifest paths; nil until it is needed
+	trees   map[string]*tree // the items that are folders, by their manifest paths
 	sources map[string]*file // the cache of sourceAt
 	cache   scanCache
 }
@@ -25,7 +26,11 @@ func newScanner(paths *pathResolver) *scanner {
 func (sc *scanner) fileAt(path string) (*file, error) {
 	if row := sc.rows[path]; row != nil {
 		sum := func(ctx context.Context) task.Sum { return sc.sumOfRow(ctx, path, row) }
-		return &file{path: sc.paths.abs(path), Stamp: sc.stampOfRow(row).Stamp, sumOfRow: sum}, nil
+		return &file{path: sc.paths.abs(path), Stamp: sc.stampOfRow(row).Stamp, sumOfParts: sum}, nil
+	}
+	if t := sc.trees[path]; t != nil {
+		stamp, err := t.stamp()
+		return &file{path: t.dir, Stamp: stamp, sumOfParts: t.sum}, err
 	}
 	path = sc.paths.abs(path)
 	stamp, err := StampOf(path)
@@ -107,6 +112,9 @@ func (sc *scanner) sumWithinBudget(ctx context.Context, s *Step, left *hashBudge
 func (sc *scanner) sumNow(ctx context.Context, s *Step) task.Sum {
 	if s.Row != nil {
 		return sc.sumOfRow(ctx, s.source.path, s.Row)
+	}
+	if t := sc.treeOf(s.Item); t != nil {
+		return t.sum(ctx)
 	}
 	return SumOf(ctx, s.Path)
 }

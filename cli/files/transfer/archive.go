@@ -32,7 +32,7 @@ func putSmall(ctx context.Context, c *command.Call, spec *task.Spec, files []tas
 		_, lacks := missing[f.Sum]
 		again := seen[f.Sum]
 		seen[f.Sum] = true
-		return !lacks || again || f.Size > smallFile
+		return !lacks || again || f.Size > smallFile || f.IsFolder()
 	})
 	if len(small) <= fewFiles {
 		return false

@@ -22,6 +22,7 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
+	"lanjobs/task/folders/folderitem"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"
 	"lanjobs/transport"
@@ -39,7 +40,7 @@ const (
 )
 
 // Send uploads the files of a job and records their checksums in the job spec. Per-shard input files are uploaded only if
-// the node may not read them where they are. With --dry-run, Send only computes the checksums.
+// the node may not read them where they are, or if an item is a folder. With --dry-run, Send only computes the checksums.
 func Send(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	return send(ctx, c, spec, false)
 }
@@ -65,16 +66,17 @@ func send(ctx context.Context, c *command.Call, spec *task.Spec, all bool) error
 		for _, list := range st.FilesOfItems() {
 			for i, f := range list {
 				_, elsewhere := spec.Origin(f.Name)
-				all = all || elsewhere
-				if PathOf(spec, f.Name) != "" && !f.IsFolder() { // an offer has the files of one folder
+				all = all || elsewhere || folderitem.IsArchive(f) // a folder must be read at one moment
+				if PathOf(spec, f.Name) != "" && !f.IsFolder() {  // an offer has the files of one folder
 					items, offer.Names = append(items, &list[i]), append(offer.Names, f.Name)
 				}
 			}
 		}
 	}
 	all = all || spec.Schedule != nil // an offer lasts only as long as a job
-	if len(files)+len(items) == 0 && !spec.HasResults() {
-		return nil
+	folders, err := measureFolders(ctx, c, spec)
+	if err != nil || len(files)+len(items)+folders == 0 && !spec.HasResults() {
+		return err
 	}
 	if len(items) > 0 && !all && !c.Opt.DryRun {
 		home, err := c.API.Write(ctx, apitype.OfferFiles.With(offer), client.Limit(noLimit))
@@ -223,21 +225,32 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 }
 
 func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
+	if folderitem.IsArchive(f) {
+		return putFolder(ctx, c, spec, f, from)
+	}
 	file, err := os.Open(PathOf(spec, f.Name))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
-	rest := &apitype.Raw{Body: io.NewSectionReader(file, from, f.Size-from)}
-	resp, err := c.API.Open(ctx, apitype.UploadFile.At(f.Sum).Where(query).With(rest).Request)
+	err = putRest(ctx, c, f, from, io.NewSectionReader(file, from, f.Size-from))
 	if err == nil {
-		return resp.Body.Close()
+		return nil
 	}
 	if info, failed := file.Stat(); errors.Is(err, task.ErrInvalid) || failed == nil && info.Size() != f.Size {
 		return changedWhileRead(f)
 	}
 	return err
+}
+
+// putRest uploads the content of a file from an offset on.
+func putRest(ctx context.Context, c *command.Call, f task.File, from int64, rest io.Reader) error {
+	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
+	resp, err := c.API.Open(ctx, apitype.UploadFile.At(f.Sum).Where(query).With(&apitype.Raw{Body: rest}).Request)
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
 }
 
 // AwaitCopy calls Submitted for jobs, waits until their files are on a second machine, and says whether this one may sleep.

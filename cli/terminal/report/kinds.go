@@ -14,7 +14,6 @@ const (
 	RunAnywhere    StepKind = "If the command needs none of your files"
 	PassVariables  StepKind = "To pass that on"
 	UseOwnPath     StepKind = "To use the one that your shell finds"
-	EachFolder     StepKind = "To run once for each folder"
 	ItemsAsText    StepKind = "If the lines are not file names"
 	WriteList      StepKind = "For a list, write"
 	SplitLines     StepKind = "To split each line into arguments"

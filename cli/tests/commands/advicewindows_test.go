@@ -34,15 +34,11 @@ func (b *fakeMachine) advisedWords(kind report.StepKind) []string {
 
 func TestAFolderThatTabHasCompletedLeadsToItsFiles(t *testing.T) {
 	for _, c := range []struct{ goos, flag, folder, goal string }{
-		{"windows", "--each", `.\in put\`, `"items":["in put/a.mov"]`},
-		{"linux", "--each", `in put/`, `"items":["in put/a.mov"]`},
 		{"windows", "--reports", `.\out\`, `"reports":["out/**"]`},
 		{"linux", "--reports", `out/`, `"reports":["out/**"]`},
 	} {
 		b := newAdviceMachine(t)
 		b.w.Machine.GOOS = c.goos
-		b.mkdir("in put")
-		b.write("in put/a.mov", "x")
 		b.expect(exit.BadUsage, "run", "--detach", c.flag, c.folder, "--", "tool")
 		b.expect(exit.Done, slices.Concat([]string{"run", "--detach"}, b.advisedWords(report.FilesOfFolder), []string{"--", "tool"})...)
 		b.wants("the job", b.outcome(), c.goal)

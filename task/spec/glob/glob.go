@@ -35,6 +35,7 @@ type globber struct {
 	above   map[string][]fs.FileInfo // the results of withParents, by folder
 	whole   bool                     // see FindWhole
 	inputs  bool                     // the files are to be sent, so ** skips the folders that lanjobs get has made
+	folders bool                     // the pattern matches folders instead of files
 	probing bool                     // this is a probe: it ends at the first match
 	probes  int                      // the number of folders that were probed
 }
@@ -58,7 +59,7 @@ func FindWhole(fsys fs.FS, pattern string, visited *int) (Matches, error) {
 // isHidden reports whether wildcards skip a name.
 func (g *globber) isHidden(name string) bool {
 	if g.whole {
-		return strings.HasPrefix(name, ownStart)
+		return IsOwn(name)
 	}
 	return name[0] == '.'
 }
@@ -77,6 +78,10 @@ func find(g *globber, pattern string) (Matches, error) {
 	if err := Check(pattern); err != nil {
 		return Matches{}, err
 	}
+	g.folders = g.inputs && TakesFolders(pattern)
+	if g.folders {
+		pattern = strings.TrimSuffix(pattern, "/")
+	}
 	// Collapse **/** to **, which matches the same files faster.
 	parts := slices.CompactFunc(strings.Split(pattern, "/"), func(a, b string) bool { return a == "**" && b == "**" })
 	g.deepEnd = slices.Contains(parts[max(len(parts)-2, 0):], "**")
@@ -84,6 +89,10 @@ func find(g *globber, pattern string) (Matches, error) {
 	err := g.match(".", parts)
 	return g.Matches, explainDenied(err)
 }
+
+// TakesFolders reports whether a pattern ends with a slash. As in a shell, Index.Find and Search.Find then return folders instead of files.
+// Their names have no final slash.
+func TakesFolders(pattern string) bool { return strings.HasSuffix(pattern, "/") }
 
 func explainDenied(err error) error {
 	if denied, is := errors.AsType[*fs.PathError](err); is && errors.Is(err, fs.ErrPermission) {
@@ -149,16 +158,26 @@ func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
 		g.omit(name, task.OmitUnreadable)
 	case kind.IsDir() && !last:
 		return g.unlessSystem(name, g.match(name, rest))
-	case !last || kind.IsDir() && g.deepEnd:
+	case !last, g.folders && !kind.IsDir():
+	case g.folders:
+		return g.add(name)
+	case kind.IsDir() && g.deepEnd:
 	case kind.IsDir():
 		g.omitIfMatching(name, true, task.OmitFolder, func(probe *globber) error { return probe.deep(name, nil) })
 	case !kind.IsRegular():
 		g.omit(name, task.OmitSpecial)
-	case g.probing:
-		return errFound
 	default:
-		g.Files = append(g.Files, name)
+		return g.add(name)
 	}
+	return nil
+}
+
+// add records a match.
+func (g *globber) add(name string) error {
+	if g.probing {
+		return errFound
+	}
+	g.Files = append(g.Files, name)
 	return nil
 }
 
@@ -269,6 +288,11 @@ func Check(pattern string) error {
 func Escape(name string) string { return escaper.Replace(name) }
 
 var escaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
+
+// Unescape returns the name that a pattern without wildcards matches.
+func Unescape(pattern string) string { return unescaper.Replace(pattern) }
+
+var unescaper = strings.NewReplacer(`\\`, `\`, `\`, "")
 
 var escapedWildcards = strings.NewReplacer(`\\`, "", `\*`, "", `\?`, "", `\[`, "")
 

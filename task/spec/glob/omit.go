@@ -37,7 +37,7 @@ func (g *globber) omitIfMatching(name string, isDir bool, why task.OmitReason, s
 	}
 	err := errVisited
 	if !isDir || g.probes <= maxProbes {
-		err = search(&globber{fsys: g.fsys, visited: new(maxVisited - maxProbeVisits), probing: true, above: g.above})
+		err = search(&globber{fsys: g.fsys, visited: new(maxVisited - maxProbeVisits), probing: true, folders: g.folders, above: g.above})
 	}
 	if err == errFound || err == errVisited {
 		g.omit(name, why)
@@ -53,6 +53,9 @@ var (
 
 // ownStart begins the names of the files that lanjobs keeps in the folders of users and tasks.
 const ownStart = ".lanjobs-"
+
+// IsOwn reports whether a file or folder of this name belongs to lanjobs.
+func IsOwn(name string) bool { return strings.HasPrefix(name, ownStart) }
 
 func isLitter(name string) bool {
 	begins := func(start string) bool { return strings.HasPrefix(name, start) }

@@ -48,6 +48,17 @@ func (s *source) root(base, name string) (fs.FS, string, string, error) {
 // find returns the files that a pattern without lists matches.
 func (s *source) find(base, p string) (glob.Matches, error) { return s.findWith(s.index.Find, base, p) }
 
+// findItems is findWith for a pattern of shards.files, which takes folders if it ends with a slash.
+func (s *source) findItems(find func(fs.FS, string, *int) (glob.Matches, error), base, p string) (glob.Matches, error) {
+	if !glob.TakesFolders(p) {
+		return s.findWith(find, base, p)
+	}
+	findFolders := func(fsys fs.FS, pattern string, visited *int) (glob.Matches, error) {
+		return find(fsys, pattern+"/", visited)
+	}
+	return s.findWith(findFolders, base, withoutFinalSlash(p))
+}
+
 func (s *source) findWith(find func(fs.FS, string, *int) (glob.Matches, error), base, p string) (glob.Matches, error) {
 	fsys, pattern, prefix, err := s.root(base, p)
 	if err != nil {

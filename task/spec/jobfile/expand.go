@@ -2,7 +2,6 @@ package jobfile
 
 import (
 	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -38,13 +37,10 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 		}
 		found, err := findAny(p, func(one string) (glob.Matches, error) { return m.folder.find(base, one, field != "shards.files") })
 		omitted[i] = found.LeftOut
-		var folders []string
-		if field == "shards.files" && len(found.Files) == 0 && !m.repeated && !m.diags.fromFlags {
-			folders = m.foldersOf(base, p)
-		}
 		switch {
-		case len(folders) > 0:
-			say(i, "matches no file, only folders", forEachFolder(folders, p, base == m.folder.dir))
+		case field == "shards.files" && len(found.Files) == 0 && !m.repeated && m.matchesFolders(base, p):
+			say(i, fmt.Sprintf("matches no file, only folders. For a task for each folder, write %s. For a task for each of their files, write %s",
+				names.Quote(p+"/"), names.Quote(p+"/**")), "")
 		case err != nil:
 			say(i, reason(err), m.folder.disk.hintFor(p, err))
 		case len(found.Files) == 0:
@@ -75,7 +71,11 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 			if maker := m.makerOf(patterns[i]); field == "shards.files" && maker != "" {
 				advice += fmt.Sprintf("; for a task for each result of the stage %s, use shards.from: write shards: {from: %s}", maker, AsValue(maker))
 			}
-			say(i, "matches no file"+andLeftOut(task.StillOmitted(omitted[i], out)), advice)
+			what := "matches no file"
+			if field == "shards.files" && glob.TakesFolders(patterns[i]) {
+				what = "matches no folder"
+			}
+			say(i, what+andLeftOut(task.StillOmitted(omitted[i], out)), advice)
 		}
 	}
 	m.remarks.addOmissions(slices.Concat(omitted...), out)
@@ -98,30 +98,10 @@ func (m *matcher) makerOf(pattern string) (latest string) {
 	return latest
 }
 
-// foldersOf returns the folders that a relative pattern matches.
-func (m *matcher) foldersOf(base, pattern string) []string {
-	if m.folder.disk.open == nil || base == "" {
-		return nil
-	}
-	fsys := m.folder.disk.open(base)
-	found, _ := fs.Glob(fsys, path.Clean(pattern)) // a bad pattern matches nothing
-	return slices.DeleteFunc(found, func(name string) bool {
-		info, err := fs.Stat(fsys, name)
-		return err != nil || !info.IsDir() || strings.HasPrefix(path.Base(name), ".")
-	})
-}
-
-// forEachFolder returns the advice for a pattern of shards.files that matches folders. areSent is false if they are in a workdir.
-func forEachFolder(folders []string, pattern string, areSent bool) string {
-	const mostListed = 12
-	advice := "for a task for each folder, write shards: {items: " + AsList(folders) + "}"
-	if len(folders) > mostListed {
-		advice = "for a task for each folder, list them in a file, and write shards: {lines: FILE}"
-	}
-	if areSent {
-		advice += ` and files: ["{}"]`
-	}
-	return advice + ", and add each new folder to that list; for a task for each of their files, write " + path.Join(pattern, "**")
+// matchesFolders reports whether a pattern would match with a final slash.
+func (m *matcher) matchesFolders(base, pattern string) bool {
+	found, _ := findAny(pattern+"/", func(one string) (glob.Matches, error) { return m.folder.find(base, one, false) }) // a bad pattern matches nothing
+	return len(found.Files) > 0
 }
 
 // whereLooked returns the advice for a pattern without a match.

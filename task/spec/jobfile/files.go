@@ -74,6 +74,7 @@ func (a *attacher) addFiles(spec *task.Spec, f *file) []fileList {
 			st.ItemFiles = task.Map(st.Items, func(name string) task.File { return task.File{Name: name, Mode: 0o644} })
 		default:
 			st.ItemFiles = a.describe(s, "shards.files", st.Items)
+			a.measureFolders(s, st)
 		}
 	}
 	a.forSetup = a.addSetupFiles(spec, f)
@@ -136,6 +137,10 @@ func (a *attacher) describe(s *scope, key string, list []string) (files []task.F
 		if err != nil {
 			a.unreadable(s, key, name, err)
 			return nil
+		}
+		if info.IsDir() {
+			files = append(files, task.FolderEntry(name, uint32(info.Mode().Perm())))
+			continue
 		}
 		files = append(files, task.File{Name: name, Mode: uint32(info.Mode().Perm()), Size: info.Size()})
 	}

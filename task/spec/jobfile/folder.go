@@ -31,8 +31,12 @@ func (j *jobFolder) readable() bool { return j.disk.open != nil && j.dir != "" }
 // files opens the folder.
 func (j *jobFolder) files() fs.FS { return j.disk.open(j.dir) }
 
-// find returns what a pattern without lists matches. If folders is true, the pattern may name a folder.
+// find returns what a pattern without lists matches. If folders is true, the pattern may name a folder, which stands for its files.
+// Otherwise it is one of shards.files.
 func (j *jobFolder) find(base, p string, folders bool) (glob.Matches, error) {
+	if !folders && glob.TakesFolders(p) {
+		return j.disk.findItems(j.disk.index.Find, base, p)
+	}
 	dir := path.Clean(p)
 	if j.hasCells || j.hasParams && task.InParamsDir(dir) {
 		dir = unescapePattern(dir)
@@ -72,7 +76,7 @@ func isPlainName(pattern string) bool {
 // mayMatchLater reports whether a pattern has a wildcard and its folder exists. If not, the name is mistyped or a disk is not mounted.
 func (j *jobFolder) mayMatchLater(base, pattern string) bool {
 	return strings.ContainsAny(pattern, "*?[{") && slices.ContainsFunc(glob.Alternatives(pattern), func(one string) bool {
-		fsys, rest, _, err := j.disk.root(base, one)
+		fsys, rest, _, err := j.disk.root(base, withoutFinalSlash(one))
 		if err == nil {
 			_, err = fs.Stat(fsys, glob.Spelling(fsys, glob.Dir(rest)))
 		}

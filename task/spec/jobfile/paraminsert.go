@@ -60,15 +60,8 @@ func escapePattern(value string) string { return listEscaper.Replace(glob.Escape
 
 var listEscaper = strings.NewReplacer("{", `\{`, "}", `\}`, ",", `\,`)
 
-var escaped = lazy.Regexp(`(?s)\\(.)`)
-
 // unescapePattern undoes escapePattern.
-func unescapePattern(pattern string) string {
-	if !strings.Contains(pattern, `\`) {
-		return pattern
-	}
-	return escaped().ReplaceAllString(pattern, "$1")
-}
+func unescapePattern(pattern string) string { return glob.Unescape(pattern) }
 
 // inserter writes the values of parameters into the tree of a job file.
 type inserter struct {

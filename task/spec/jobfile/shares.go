@@ -168,7 +168,7 @@ func List(open func(dir string) fs.FS, dir string, patterns []string) ([]string,
 	var out []string
 	var omitted []task.Omission
 	for _, p := range patterns {
-		found, err := findAny(p, func(one string) (glob.Matches, error) { return disk.find(dir, one) })
+		found, err := findAny(p, func(one string) (glob.Matches, error) { return disk.findItems(disk.index.Find, dir, one) })
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s %s", names.Quote(p), reason(err))
 		}

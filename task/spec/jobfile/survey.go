@@ -11,8 +11,9 @@ import (
 // Survey receives what shards.files matches, which may be no file, or more than a job can have. The job then has the single item StandIn,
 // and cannot be submitted. Load it again with some of the files as Options.List.
 type Survey struct {
-	Patterns []string
+	Patterns []string // without a final slash
 	Files    []string // sorted; their names are not checked
+	Folders  []string // those of Files that are folders, in any order
 	Closed   []string // the folders that may have further files, but cannot be read
 	// Again, if set, searches the folders once more, and returns what it finds now.
 	Again func() Survey
@@ -35,12 +36,15 @@ func (m *matcher) survey(v *Survey, s *scope, patterns []string) []string {
 	var omitted []task.Omission
 	for _, p := range patterns {
 		found, err := findAny(p, func(one string) (glob.Matches, error) {
-			return m.folder.disk.findWith(glob.Search{}.Find, m.folder.dir, one)
+			return m.folder.disk.findItems(glob.Search{}.Find, m.folder.dir, one)
 		})
 		if err != nil || len(found.Files) == 0 && !strings.ContainsAny(p, "*?[{") {
 			return m.expand(s, "shards.files", m.folder.dir, patterns) // it explains the error
 		}
-		v.Patterns = append(v.Patterns, p)
+		v.Patterns = append(v.Patterns, withoutFinalSlash(p))
+		if glob.TakesFolders(p) {
+			v.Folders = append(v.Folders, found.Files...)
+		}
 		v.Files = append(v.Files, found.Files...)
 		omitted = append(omitted, found.LeftOut...)
 	}

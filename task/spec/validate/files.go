@@ -42,7 +42,8 @@ func (c *checker) files(field string, files []task.File) {
 		hasBadSize := f.Size < 0 || f.Size > task.MaxFileSize
 		isEmbeddedAndStored := f.Size > 0 && len(f.Data) > 0
 		hasBadSum := f.Sum != "" && !f.Sum.Valid()
-		isFolderEntry := f.Mode == task.FolderEntry(f.Name, f.Mode).Mode && f.Size == 0 && len(f.Data) == 0
+		hasArchive := field == "shards.files"
+		isFolderEntry := f.Mode == task.FolderEntry(f.Name, f.Mode).Mode && (f.Size == 0 || hasArchive) && len(f.Data) == 0
 		switch bad := task.BadFileName(f.Name); {
 		case bad != "":
 			say(bad)

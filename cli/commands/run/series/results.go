@@ -63,14 +63,23 @@ func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
 	return slices.Compact(patterns), all
 }
 
-// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles. A wildcard counts as 100 results, and so
-// does a name that may be a folder.
+// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles.
 func (s *Series) PerJob() int {
-	patterns, all := s.ownPatterns(s.Files)
-	if !all || strings.ContainsAny(strings.Join(patterns, ""), "*?[") || slices.ContainsFunc(patterns, looksLikeFolder) {
-		return task.MaxFiles / 100
+	if s.mayHaveManyResults() {
+		return task.MaxFiles / resultsPerWildcard
 	}
+	patterns, _ := s.ownPatterns(s.Files)
 	return task.MaxFiles / max(len(patterns), 10)
+}
+
+// resultsPerWildcard is how many results an item is assumed to have if mayHaveManyResults is true.
+const resultsPerWildcard = 100
+
+// mayHaveManyResults reports whether a result has a wildcard, or may be a folder.
+func (s *Series) mayHaveManyResults() bool {
+	patterns, all := s.ownPatterns(s.Files)
+	hasWildcard := strings.ContainsAny(strings.Join(patterns, ""), "*?[")
+	return !all || hasWildcard || slices.ContainsFunc(patterns, looksLikeFolder)
 }
 
 // looksLikeFolder reports whether a pattern has no extension, and does not end with the name of a file of the list either.

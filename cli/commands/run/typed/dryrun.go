@@ -118,7 +118,14 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 	if st.HasBlocks() {
 		parts = append(parts, "standard input")
 	} else if own := slices.Concat(st.FilesOfItems()...); len(own) > 0 {
-		parts = append(parts, fmt.Sprintf("%s (%s), each to its task", wording.Count(len(own), "file"), task.Bytes(task.TotalSize(own))))
+		what := wording.Count(len(own), "file")
+		switch files, folders := task.CountFiles(own); {
+		case files == 0:
+			what = wording.Count(folders, "folder")
+		case folders > 0:
+			what = wording.Count(files, "file") + " and " + wording.Count(folders, "folder")
+		}
+		parts = append(parts, fmt.Sprintf("%s (%s), each to its task", what, task.Bytes(task.TotalSize(own))))
 	}
 	if len(parts) == 0 {
 		return "nothing"

@@ -2,7 +2,6 @@ package typed
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 
 	"lanjobs/cli/command"
@@ -13,14 +12,14 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// checkShares refuses a value of --each that begins with a share of Windows. A folder among several values is only left out.
+// checkShares refuses a value of --each that begins with a share of Windows. A folder without a final slash among several values is only left out.
 func checkShares(c *command.Call, req *request.Request) error {
 	for _, word := range req.List.Sources {
 		share, rest := cutShare(word)
 		if c.Machine.GOOS != "windows" || share == "" {
 			continue
 		}
-		isLeftOut := len(req.List.Sources) > 1 && isFolder(word)
+		isLeftOut := len(req.List.Sources) > 1 && isFolder(word) && !glob.TakesFolders(word)
 		if !isLeftOut {
 			return refuseShare(c, req, share, rest)
 		}
@@ -31,18 +30,6 @@ func checkShares(c *command.Call, req *request.Request) error {
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
-}
-
-// explainFolder replaces the refusal of --each if its value is a folder, as the Tab key completes it.
-func explainFolder(req *request.Request, refusal error) error {
-	word := req.List.Sources[0]
-	if refusal == nil || len(req.List.Sources) > 1 || !strings.HasSuffix(word, "/") {
-		return refusal
-	}
-	if isFolder(filepath.Join(startOf(req, word), word)) { // a name such as "films [2024]"
-		word = glob.Escape(word)
-	}
-	return request.RefuseFolder("--each", word)
 }
 
 // cutShare splits //nas/media/in/* into \\nas\media and in/*. It returns "" for any other kind of path.
@@ -62,8 +49,8 @@ func refuseShare(c *command.Call, req *request.Request, share, rest string) erro
 	if !req.InCurrentFolder() || req.Place.Here || len(req.List.Sources) > 1 {
 		return c.Usage("%s\n%sChange to %s, and name the files from there.", what, exit.Indent, share)
 	}
-	if rest == "" || strings.HasSuffix(rest, "/") {
-		rest += "**"
+	if rest == "" {
+		rest = "**"
 	}
 	step := report.Typing(report.RunInShare, paste.Words("--workdir", share, "--each", rest))
 	return c.Usage("%s\n%s%s", what, exit.Indent, step)

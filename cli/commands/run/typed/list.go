@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,6 +34,7 @@ type list struct {
 	// patterns are set if --each has found the files itself. Items is then empty if only a machine of the cluster can list them.
 	patterns []string
 	namesIn  map[string][]string // as in jobfile.Job, for Notes
+	folders  []string            // the items of --each - that are folders
 	empty    bool                // the patterns of a scheduled line match nothing now
 	listed   []string            // the items in the order in which they were given; nil unless sorting has changed that
 }
@@ -66,7 +68,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 		}
 		l, err := findFiles(c, req, load)
 		if err != nil {
-			return nil, withFolderStep(c, req, explainFolder(req, err))
+			return nil, err
 		}
 		return l, checkItemsAreRelative(c, req)
 	}
@@ -134,7 +136,7 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 		switch info, err := os.Stat(filepath.Join(startOf(req, word), word)); {
 		case err != nil:
 			l.patterns = append(l.patterns, word)
-		case info.IsDir() && len(req.List.Sources) > 1: // a shell has expanded *
+		case info.IsDir() && len(req.List.Sources) > 1 && !glob.TakesFolders(word): // a shell has expanded *
 			folders = append(folders, task.ShowFile(word))
 		case len(req.List.Sources) == 1 && matchesAFile(req, word):
 			l.patterns = append(l.patterns, word)
@@ -143,7 +145,7 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 		}
 	}
 	if len(l.patterns) == 0 {
-		return nil, c.Usage("--each takes files, but got only folders: %s. For the files in them, add /* to the pattern.", wording.FirstFew(folders, 5, ", "))
+		return nil, c.Usage("--each got only folders: %s. For a task for each folder, add / to the pattern. For a task for each of their files, add /**", wording.FirstFew(folders, 5, ", "))
 	}
 	l.namesIn = map[string][]string{}
 	for some := range slices.Chunk(l.patterns, maxPatterns) { // a shell may have made more names than a job file can hold
@@ -163,7 +165,7 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 		l.Items = slices.Compact(l.Items)
 	}
 	if len(folders) > 0 {
-		l.Notes = append(l.Notes, "left out: "+wording.FirstFew(folders, 5, ", ")+" (--each takes files, not folders)")
+		l.Notes = append(l.Notes, "left out: "+wording.FirstFew(folders, 5, ", ")+" (--each takes a folder only if its name ends with /)")
 	}
 	return l, nil
 }
@@ -196,6 +198,7 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 	seen := map[string]bool{}
 	mustBeRelative := needsRelativeItems(req)
 	for _, name := range l.Items {
+		takesFolder := glob.TakesFolders(filepath.ToSlash(name))
 		if mustBeRelative {
 			name = relativeTo(req.Dir, name)
 		}
@@ -204,16 +207,23 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 		case err != nil:
 			asText := request.Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
 			return l.refuse(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), asText.Step(report.ItemsAsText, c, req).String())
-		case info.IsDir() && l.hasOnlyFolders(in):
-			return l.refuse(task.ShowFile(name)+" is a folder, and --each takes files", asLines(req).Step(report.EachFolder, c, req).String())
-		case !info.Mode().IsRegular():
+		case info.IsDir() && !takesFolder:
+			return l.refuse(task.ShowFile(name)+" is a folder", "To take a folder as an item, end its name with /. To list only files, use find -type f")
+		case !info.IsDir() && takesFolder:
+			return l.refuse(task.ShowFile(name)+" is not a folder", "Remove the / at its end")
+		case !info.IsDir() && !info.Mode().IsRegular():
 			return l.refuse(task.ShowFile(name)+" is not a regular file", "List only files, as with find -type f")
-		case sent && !filepath.IsLocal(name):
+		case sent && (!filepath.IsLocal(name) || filepath.Clean(name) == "."):
 			return l.refuse(task.ShowFile(name)+" cannot be sent, because it is not a relative path inside the current folder",
 				"Change to a folder that contains all files, and list them with find .")
 		case sent:
 			name = filepath.ToSlash(filepath.Clean(name))
-		case strings.HasPrefix(name, "-"): // a program would take it for a flag
+		}
+		if takesFolder {
+			name = path.Clean(filepath.ToSlash(name))
+			l.folders = append(l.folders, name)
+		}
+		if !sent && strings.HasPrefix(name, "-") { // a program would take it for a flag
 			name = "./" + name
 		}
 		if !seen[name] {
