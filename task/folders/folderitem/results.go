@@ -15,7 +15,7 @@ import (
 // item, or each would outdate the item that it was made from, and an old one could pass for new. ResultsIn fails if the results cannot be
 // told from the item's own files. A delivery that stops halfway would leave such a folder half old and half new.
 func ResultsIn(st *task.StageSpec, item string) (inside []string, err error) {
-	const wayOut = "or work on the folder where it is, with --here or a workdir"
+	const wayOut = "or work on the folder where it is: use --here or a workdir instead of the results"
 	vars := task.Lookup(st.ItemVars(item, "/"))
 	for _, written := range slices.Concat(st.Results, st.Reports) {
 		for _, one := range glob.Alternatives(written) {

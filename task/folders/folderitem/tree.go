@@ -24,7 +24,7 @@ const MaxEntries = 200_000
 var (
 	ErrChanged  = errors.New("changed while it was being read")
 	ErrTooLarge = fmt.Errorf("has more than %d files and folders, which is the limit for an item. "+
-		"Take its subfolders as items, or work on it where it is, with --here or a workdir", MaxEntries)
+		"Take its subfolders as items, or work on it where it is: use --here or a workdir instead of files and results", MaxEntries)
 )
 
 // Tree is the listing of a folder at one moment. All its names are relative to the folder.
