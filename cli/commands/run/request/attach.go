@@ -49,9 +49,6 @@ func (r *Request) IsAttached() bool { return r.Attach != command.Unattached }
 // StandsIn reports whether the caller of the line takes it for the program itself.
 func (r *Request) StandsIn() bool { return r.Attach == command.AsProgram }
 
-// AsksForQuiet reports whether the line has --quiet. The screen cannot tell, because a line that stands in for its program is quiet anyway.
-func (r *Request) AsksForQuiet() bool { return r.line.given().isOn("quiet") }
-
 // StartsOnce reports whether the job gets on_stop: fail. A program with checkpoints is meant to start again.
 func (r *Request) StartsOnce() bool {
 	choosesOther := r.Sets("on_stop", "checkpoint_every", "checkpoint_files") && r.Set["on_stop"] != string(task.OnStopFail)
