@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"lanjobs/task"
@@ -338,7 +339,7 @@ func (ix *resultIndex) equal(other *resultIndex) bool {
 		}
 	}
 	hasSameCounts := ix.total == other.total && ix.failed == other.failed && ix.untouched == other.untouched && ix.written == other.written
-	return len(ix.byName) == len(other.byName) && hasSameCounts
+	return len(ix.byName) == len(other.byName) && maps.Equal(ix.folders, other.folders) && hasSameCounts
 }
 
 // gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.

@@ -406,7 +406,7 @@ func (s *State) unfinishedItems(j *Job, later, shard int, finished map[string]bo
 		items = splitItems(b.Lines)
 	case st.State == task.StageSkipped && !st.Broken: // the stage runs only after a failure, and there was none
 	case output == "":
-		items = task.Map(sh.Results(), func(f task.File) string { return f.Name })
+		items = task.Map(task.OnlyFiles(sh.Results()), func(f task.File) string { return f.Name })
 	default:
 		items, _ = sh.outputItems(output)
 	}

@@ -77,7 +77,7 @@ func (j *Job) findFileClash(stage int) *fileClash {
 			return &fileClash{name: f.Name, one: first.Stage, other: f.Stage}
 		}
 		for dir := folderOf(f.Name); dir != ""; dir = folderOf(dir) { // a name sorts before those below it
-			if file, isFile := taken[dir]; isFile && file.Stage != f.Stage {
+			if file, isTaken := taken[dir]; isTaken && !file.IsFolder() && file.Stage != f.Stage {
 				return &fileClash{name: dir, one: file.Stage, other: f.Stage, otherHasDir: true}
 			}
 		}

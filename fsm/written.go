@@ -36,7 +36,7 @@ type WrittenAmount struct {
 }
 
 func (a *WrittenAmount) add(files []task.File, sign int) {
-	a.Files += sign * len(files)
+	a.Files += sign * fileCount(files)
 	a.Bytes += int64(sign) * task.TotalSize(files)
 }
 
@@ -55,7 +55,7 @@ func (e shardEdit) putWritten(files []task.File) *task.Problem {
 		staying.add(old, -1)
 	}
 	isFull := staying.Bytes >= task.MaxWrittenBytes || staying.Files >= task.MaxFiles
-	hasTooMany := len(files) > task.MaxResults || e.st.results.written.Files+len(all)-len(old) > task.MaxFiles
+	hasTooMany := task.Exceeds(files, task.MaxResults) || e.st.results.written.Files+fileCount(all)-fileCount(old) > task.MaxFiles
 	if isFull || hasTooMany {
 		return problemf(task.ErrTooLarge, "", "a stage keeps up to %s and %d such files", task.Bytes(task.MaxWrittenBytes), task.MaxFiles)
 	}
@@ -78,7 +78,8 @@ func addWritten(earlier, later []task.File) []task.File {
 			folders[folder] = true
 		}
 	}
-	isInTheWay := func(f task.File) bool { return folders[f.Name] || isOrLiesInFile(f.Name, later) }
+	laterFiles := task.OnlyFiles(later)
+	isInTheWay := func(f task.File) bool { return folders[f.Name] || isOrLiesInFile(f.Name, laterFiles) }
 	return mergeFiles(without(earlier, isInTheWay), later)
 }
 

@@ -31,7 +31,7 @@ func (h *wholeJobHandlers) archive(w http.ResponseWriter, q *request) error {
 	case !partial && j.State != task.JobSucceeded:
 		return notSucceeded(&j)
 	}
-	results, err := h.results(ctx, q)
+	results, folders, err := h.results(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -42,27 +42,34 @@ func (h *wholeJobHandlers) archive(w http.ResponseWriter, q *request) error {
 				return err
 			}
 		}
+		for _, name := range folders {
+			header := &tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: 0o755, ModTime: q.arrived.Truncate(time.Second)}
+			if err := out.WriteHeader(header); err != nil {
+				return err
+			}
+		}
 		return out.Close()
 	})
 }
 
-// results lists the selected results of a job. It returns an error unless each has a name of its own and is on a machine that answers.
-func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apitype.ResultView, _ error) {
+// results lists the selected results of a job, and their empty folders. It returns an error unless each has a name of its own and is
+// on a machine that answers.
+func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apitype.ResultView, folders []string, _ error) {
 	query := q.copyQuery("stage", "shards")
 	selects := len(query) > 0
 	query.Set("copies", "1")
 	var list apitype.List[apitype.ResultView]
 	if err := h.get(ctx, q, apitype.ListResults.At(q.ref).Where(query), h.files.list, &list); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if len(list.Items) == 0 && selects && !q.flag("partial") {
-		return nil, task.NewProblem(task.ErrNotFound, "the selected tasks have no results.", "")
+		return nil, nil, task.NewProblem(task.ErrNotFound, "the selected tasks have no results.", "")
 	}
 	first := map[string]*apitype.ResultView{}
 	for i := range list.Items {
 		r := &list.Items[i]
 		if other := first[r.Name]; other != nil && other.Sum != r.Sum {
-			return nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s/%d and %s/%d have different results named %s.", other.Stage, other.Shard, r.Stage, r.Shard, view.Quote(r.Name)),
+			return nil, nil, task.NewProblem(task.ErrConflict, fmt.Sprintf("%s/%d and %s/%d have different results named %s.", other.Stage, other.Shard, r.Stage, r.Shard, view.Quote(r.Name)),
 				"Select one of them with stage= or shards=.")
 		} else if other != nil {
 			continue
@@ -70,13 +77,13 @@ func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apity
 		if len(r.Copies) == 0 && r.Size > 0 { // the list waits only briefly for the machines
 			file, err := h.files.open(ctx, q, r)
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			_ = file.Close()
 		}
 		first[r.Name], out = r, append(out, *r)
 	}
-	return out, nil
+	return out, apitype.EmptyFoldersOf(list.Items), nil
 }
 
 // pack adds a result to an archive, and verifies its checksum.

@@ -10,18 +10,25 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 )
 
 // leave lets a shard succeed with one result, which this member stores if it is kept.
-func (c *cluster) leave(job task.JobID, stage, shard int, name, text string, kept bool) {
+func (c *cluster) leave(job task.JobID, stage, shard int, name, text string, kept bool, emptyFolders ...string) {
 	c.t.Helper()
 	f := task.File{Name: name, Mode: 0o750, Size: int64(len(text)), Sum: filestore.SumOfText(text)}
 	if kept {
 		c.ask("PUT", fmt.Sprintf("/v1/files/%s?size=%d", f.Sum, f.Size), text).ok(nil)
 	}
+	entries := []task.File{f}
+	for _, name := range emptyFolders {
+		folder := task.FolderEntry(name, 0o755)
+		folder.Sum = task.EmptySum
+		entries = append(entries, folder)
+	}
 	fence := c.grant("n3", job, stage, shard)[0]
 	c.confirm("n3", fence)
-	c.do(0, &fsm.PutResults{Ref: task.ShardRef{Job: job, Stage: stage, Shard: shard}, Fence: fence, Files: []task.File{f}, Keepers: []task.NodeID{"n1"}, Final: true})
+	c.do(0, &fsm.PutResults{Ref: task.ShardRef{Job: job, Stage: stage, Shard: shard}, Fence: fence, Files: entries, Keepers: []task.NodeID{"n1"}, Final: true})
 	c.exit("n3", job, stage, shard, fence, task.Outcome{End: task.EndExited})
 }
 
@@ -38,6 +45,21 @@ func (a *answer) unpacked() (list string) {
 		text, _ := io.ReadAll(r)
 		list += fmt.Sprintf("%s %o %s;", h.Name, h.Mode, text)
 	}
+}
+
+func TestEmptyFoldersAreInTheArchiveButAreNoListedFiles(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: hello\nresults: [repo]\nrun: x\n")
+	c.leave(id, 0, 0, "repo/config", "one", true, "repo/branches", "repo/refs/tags")
+	if got, want := c.get("/v1/jobs/hello/results.tar").unpacked(), "repo/config 750 one;repo/branches/ 755 ;repo/refs/tags/ 755 ;"; got != want {
+		t.Errorf("the archive has %q, want %q", got, want)
+	}
+	var list apitype.List[apitype.ResultView]
+	c.get("/v1/jobs/hello/results").ok(&list)
+	if len(list.Items) != 1 || strings.Join(list.Items[0].EmptyFolders, " ") != "repo/branches repo/refs/tags" {
+		t.Errorf("the list is %+v, want one file with both folders", list.Items)
+	}
+	c.get("/v1/jobs/hello/results/main/0/repo/branches").problem(404, "not_found", "no result")
 }
 
 func TestArchiveHasAllResultsOrIsRefused(t *testing.T) {

@@ -22,10 +22,12 @@ func writtenFiles(v *view.View, j *fsm.Job, selected view.Selection, name string
 			if written == nil {
 				continue
 			}
-			for _, f := range fsm.FilesNamed(written.Files, name) {
+			first, entries := len(files), fsm.FilesNamed(written.Files, name)
+			for _, f := range task.OnlyFiles(entries) {
 				files = append(files, apitype.ResultView{File: f, Stage: st.Name, Shard: k, Fence: written.Fence, NodeName: v.Nodes.NameOf(written.Node),
 					ShardFailed: sh.State != task.ShardSucceeded})
 			}
+			addEmptyFolders(files[first:], entries)
 		}
 	}
 	return files

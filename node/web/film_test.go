@@ -71,6 +71,9 @@ func (a *fakeAPI) serveFilm() {
 		var list apitype.List[apitype.ResultView]
 		for name, content := range a.filmResults() {
 			file := apitype.ResultView{Name: name, Size: int64(len(content)), Sum: sumOf(content), Stage: "main", NodeName: "nas"}
+			if content == "beside an empty folder" {
+				file.EmptyFolders = []string{"refs/tags"}
+			}
 			if content != "unreachable" {
 				file.Copies = []string{"nas"}
 			}

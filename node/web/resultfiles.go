@@ -91,7 +91,8 @@ func downloadFile(v *visit) {
 func downloadZip(v *visit) {
 	job, query := v.askedJob(), v.resultsQuery()
 	query.Set("copies", "1")
-	all := listResults(v, job.ID, query)
+	list := v.get(apitype.ListResults.At(job.ID).Where(query)).Items
+	all := sortResults(list, job.ID, query)
 	v.err = cmp.Or(v.err, unreachable(&job, all))
 	if v.err != nil {
 		return
@@ -103,6 +104,13 @@ func downloadZip(v *visit) {
 		name := zipName(r, taken)
 		if err := addToZip(v, archive, folder+"/"+name, r); err != nil {
 			v.abortDownload(fmt.Errorf("%s: %w", r.Name, err))
+		}
+	}
+	for _, name := range apitype.EmptyFoldersOf(list) {
+		header := &zip.FileHeader{Name: folder + "/" + withoutBackslashes(name) + "/", Modified: v.Now}
+		header.SetMode(fs.ModeDir | 0o755)
+		if _, err := archive.CreateHeader(header); err != nil {
+			v.abortDownload(err)
 		}
 	}
 	if err := archive.Close(); err != nil {
@@ -123,16 +131,18 @@ func unreachable(job *apitype.JobView, all []*result) error {
 	return nil
 }
 
-// zipName returns a file's name in an archive, and marks it as taken. A name that is taken goes into a folder for its shard. Windows
-// would read a backslash as the end of a folder's name, so that a file could leave the archive's folder.
+// zipName returns a file's name in an archive, and marks it as taken. A name that is taken goes into a folder for its shard.
 func zipName(r *result, taken map[string]bool) string {
-	name := strings.ReplaceAll(r.Name, `\`, "_")
+	name := withoutBackslashes(r.Name)
 	for taken[name] {
 		name = fmt.Sprintf("%s-%d/%s", r.Stage, r.Shard, name)
 	}
 	taken[name] = true
 	return name
 }
+
+// withoutBackslashes keeps a name inside the archive's folder. Windows would read a backslash as the end of a folder's name.
+func withoutBackslashes(name string) string { return strings.ReplaceAll(name, `\`, "_") }
 
 func addToZip(v *visit, archive *zip.Writer, name string, r *result) error {
 	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, "")

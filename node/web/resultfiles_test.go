@@ -84,7 +84,7 @@ func TestBrowsersKeepAPictureOnlyUnderItsSum(t *testing.T) {
 }
 
 func TestAllResultsInOneArchive(t *testing.T) {
-	api := &fakeAPI{role: "viewer", results: map[string]string{"out/größe.txt": "1", `..\up`: "2", ".._up": "3", "empty": ""}}
+	api := &fakeAPI{role: "viewer", results: map[string]string{"out/größe.txt": "1", `..\up`: "2", ".._up": "3", "empty": "", "HEAD": "beside an empty folder"}}
 	w := fetch(api, "/jobs/jfilm/results/download")
 	archive, err := zip.NewReader(strings.NewReader(w.Body.String()), int64(w.Body.Len()))
 	if err != nil {
@@ -99,7 +99,8 @@ func TestAllResultsInOneArchive(t *testing.T) {
 		content, _ := io.ReadAll(r)
 		got[f.Name] = string(content)
 	}
-	if want := map[string]string{"film-jfilm/out/größe.txt": "1", "film-jfilm/.._up": "2", "film-jfilm/main-0/.._up": "3", "film-jfilm/empty": ""}; !maps.Equal(got, want) {
+	if want := map[string]string{"film-jfilm/out/größe.txt": "1", "film-jfilm/.._up": "2", "film-jfilm/main-0/.._up": "3", "film-jfilm/empty": "",
+		"film-jfilm/HEAD": "beside an empty folder", "film-jfilm/refs/tags/": ""}; !maps.Equal(got, want) {
 		t.Errorf("the archive has %q", got)
 	}
 	api.results["asleep.mkv"] = "unreachable"

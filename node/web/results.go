@@ -53,7 +53,12 @@ func (r *result) Picture() string { return r.link("/picture") + fmt.Sprintf("&v=
 // listResults returns the results that a query selects, in the order of their names. A file that several shards have left appears once.
 // The cluster keeps at most task.MaxFiles for a stage.
 func listResults(v *visit, job task.JobID, query url.Values) []*result {
-	all := task.Map(v.get(apitype.ListResults.At(job).Where(query)).Items, func(r apitype.ResultView) *result {
+	return sortResults(v.get(apitype.ListResults.At(job).Where(query)).Items, job, query)
+}
+
+// sortResults converts the API's answer to a query for listResults.
+func sortResults(list []apitype.ResultView, job task.JobID, query url.Values) []*result {
+	all := task.Map(list, func(r apitype.ResultView) *result {
 		return &result{ResultView: r, Job: job, Aside: apitype.AsideIn(query), order: naturalOrder(r.Name)}
 	})
 	slices.SortFunc(all, func(a, b *result) int {

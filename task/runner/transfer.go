@@ -12,6 +12,7 @@ import (
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
+	"lanjobs/task/spec/glob"
 	"lanjobs/task/system/sysclock"
 )
 
@@ -21,7 +22,7 @@ func smallFiles(all []task.File) []task.File {
 }
 
 // fetch downloads the input files that are not embedded in the job spec. It runs while the node's user still owns the attempt's directory.
-func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *preflight.Request) error {
+func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *preflight.Request, stage *task.StageSpec) error {
 	// Check the requirements before downloading, so that a machine that lacks the program does not fetch large files for nothing.
 	check := *s
 	check.OnlyNeeds, check.Files = true, nil
@@ -34,6 +35,8 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Optional = resultPatterns(s.Stage.OptionalResults, s)
 	w.OneOf = resultLists(s)
 	w.Folders = expandFor(s, s.Stage.Results, workspace.FolderPatterns)
+	w.KeepsEmpty = s.Stage.Strict
+	w.NewResults = newResults(s, stage.ItemsTravel())
 	w.Reports = resultPatterns(s.Stage.Reports, s)
 	w.CheckpointFiles = resultPatterns(s.Stage.CheckpointFiles, s)
 	w.HasCheckpoint = rec.Assignment.Checkpoint != nil
@@ -47,6 +50,19 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	s.Files = slices.DeleteFunc(s.Files, func(f task.File) bool { return w.Has(f.Name) || w.IsDecided(f.Name) })
 	s.Stage.Links = slices.DeleteFunc(slices.Clone(s.Stage.Links), func(l task.Link) bool { return w.IsDecided(l.Name) })
 	return nil
+}
+
+// newResults returns which results a task must write itself. itemsTravel is task.StageSpec.ItemsTravel, which the request does not tell.
+func newResults(s *preflight.Request, itemsTravel bool) workspace.NewResults {
+	if !s.Stage.NeedsNewResults {
+		return workspace.NewResults{}
+	}
+	named := slices.DeleteFunc(slices.Clone(s.Stage.Results), func(pattern string) bool { return !glob.IsNamedAfterItem(pattern) })
+	exempt := append([]string{glob.ItemPattern}, s.Stage.LiteralFiles...)
+	if itemsTravel {
+		exempt = append(exempt, glob.ItemPattern+"/**") // the item may be a folder
+	}
+	return workspace.NewResults{Patterns: resultPatterns(named, s), Exempt: resultPatterns(exempt, s)}
 }
 
 // foldersOfArguments returns a pattern FOLDER/* for each result in which an argument of the stage's command lies, as out/a.png does in out.

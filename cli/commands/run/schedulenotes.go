@@ -149,7 +149,7 @@ func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
 	c := s.Compared
 	missesInputs := c.IsPartial || len(c.Unseen) > 0
 	if err == nil && !c.IsAlwaysDue && missesInputs {
-		files := task.Map(s.Outline.AllFiles(), func(file task.File) string { return file.Name })
+		files := task.Map(task.OnlyFiles(s.Outline.AllFiles()), func(file task.File) string { return file.Name })
 		e.call.Report.Note("lanjobs: note: with --sync, this runs once, and then only after a change of %s. To run it each time, leave out --sync%s.",
 			cmp.Or(showFew(slices.Concat(c.Files, files)), "the command"), forceFor(s.Outline))
 	}

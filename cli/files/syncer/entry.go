@@ -32,6 +32,8 @@ const (
 	stateFolder state = "folder" // not a source: a folder of sources; note has its inode, and work the inode of its parent
 	stateWork   state = "work"   // not a source: path is a Line.Work and note its Line.Unnamed; undo.go and attempts.go use this state too
 
+	stateEmptyFolders state = "empty-folders" // not a source: note lists the empty folders among the results of one (emptyfolders.go)
+
 	// Only a manifest of rows has the following states (inputs.go). None of them is that of a source.
 	stateInput   state = "input"   // a file that all rows get, by its name in the job
 	statePrinted state = "printed" // a report, or a file that has taken the output of a run; it has a checksum if it was an input before
@@ -77,12 +79,12 @@ type entry struct {
 
 // isSource reports whether the entry describes an item, and is not a bookkeeping entry.
 func (e *entry) isSource() bool {
-	return e.state != stateShared && e.state != stateFolder && e.state != stateWork && !e.state.isInputNote()
+	return e.state != stateShared && e.state != stateFolder && e.state != stateWork && e.state != stateEmptyFolders && !e.state.isInputNote()
 }
 
 // isDeletion reports whether the entry is a tombstone or holds no information. Writing such an entry deletes the one with the same key.
 func (e *entry) isDeletion() bool {
-	if e.state.isInputNote() || e.state == stateWork {
+	if e.state.isInputNote() || e.state == stateWork || e.state == stateEmptyFolders {
 		return e.note == tombstone
 	}
 	return e.state == stateNew && e.note == "" && len(e.results)+len(e.oldResults) == 0

@@ -117,6 +117,9 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 	if err == nil {
 		err = r.followRetries(ctx, p, perJob)
 	}
+	if err == nil && !r.cfg.DryRun {
+		err = r.restoreEmptyFolders()
+	}
 	if err == nil {
 		err = r.reviewDelivered(ctx, p)
 	}

@@ -22,7 +22,7 @@ func PathOf(spec *task.Spec, name string) string {
 func IsOfferedFrom(spec *task.Spec, dir string) bool {
 	offer := apitype.OfferBody{Dir: dir}
 	for _, st := range spec.Stages {
-		offer.Names = append(offer.Names, task.Map(slices.Concat(st.FilesOfItems()...), func(f task.File) string { return f.Name })...)
+		offer.Names = append(offer.Names, task.Map(task.OnlyFiles(slices.Concat(st.FilesOfItems()...)), func(f task.File) string { return f.Name })...)
 	}
 	text, err := json.Marshal(offer)
 	return err == nil && filestore.SumOfText(string(text)) == spec.Home.Offer

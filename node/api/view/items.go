@@ -151,7 +151,7 @@ func (p *itemPage) lastShard() *apitype.ShardItems { return &p.list.Items[len(p.
 func (p *itemPage) addShard(at ItemPlace, k int) {
 	shard := apitype.ShardItems{ShardView: p.v.ShardView(p.j, at.Stage, k, true)}
 	shard.History = shard.History[max(len(shard.History)-1, 0):]
-	files := slices.Clone(p.j.Shard(at.Stage, k).Accepted())
+	files := slices.Clone(task.OnlyFiles(p.j.Shard(at.Stage, k).Accepted()))
 	isBatch := p.j.Spec.Stages[at.Stage].Size > 0 && shard.Batch.Items > 1
 	if b := shard.Batch; isBatch && len(files) > 0 {
 		p.results, shard.BatchResults = resultsByItem(files, p.j.Items(at.Stage)[b.Start:b.Start+b.Items], b.Start)

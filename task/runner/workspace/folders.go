@@ -51,6 +51,9 @@ func (w *Workspace) findResults(pattern string, room int) (glob.Matches, error) 
 	if wholeErr == nil {
 		_, wholeErr = w.describeAll(made)
 	}
+	if _, err := folderEntries(whole.EmptyFolders); err != nil && w.KeepsEmpty {
+		wholeErr = err
+	}
 	if wholeErr == nil && len(made) > 0 && len(made) <= room {
 		return whole, nil
 	}
@@ -65,6 +68,21 @@ func (w *Workspace) findResults(pattern string, room int) (glob.Matches, error) 
 		}
 	}
 	return found, err
+}
+
+// folderEntries returns the entries for the empty folders of a task, sorted and without duplicates.
+func folderEntries(names []string) (entries []task.File, err error) {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > task.MaxResults {
+		return nil, invalid("the task has left %d empty folders, but at most %d are allowed; %s", len(names), task.MaxResults, task.UseAnArchive)
+	}
+	for _, name := range names {
+		if bad := task.BadFileName(name); bad != "" {
+			return nil, invalid("the name of the folder %s %s", task.ShowFile(name), bad)
+		}
+		entries = append(entries, task.FolderEntry(name, 0o755))
+	}
+	return entries, nil
 }
 
 // isOneOfList reports whether an optional pattern is an alternative of a required list in braces.

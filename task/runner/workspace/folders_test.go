@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -16,11 +17,40 @@ func TestAFolderBringsAllItsFiles(t *testing.T) {
 	saved(t, w).check(t, "logs/a site/.nojekyll site/.well-known/a/b site/index top", "")
 }
 
+func makeFolders(t *testing.T, w *Workspace, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if err := os.MkdirAll(filepath.Join(w.Dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestOnlyAStrictTaskKeepsTheEmptyFoldersOfAResultFolder(t *testing.T) {
+	const files = "logs/a repo/HEAD top/a"
+	for isStrict, want := range map[bool]string{false: files, true: files + " logs/old repo/.hidden repo/refs/tags"} {
+		w := started(t, []string{"repo", "logs/**", "top/*", "optional"})
+		w.Optional, w.KeepsEmpty = []string{"optional"}, isStrict
+		write(t, w, 2021, strings.Fields(files)...)
+		makeFolders(t, w, "repo/refs/tags", "repo/.hidden", "repo/.lanjobs-sync", "logs/old", "top/sub", "optional/sub", "other")
+		saved(t, w).check(t, want, "")
+	}
+}
+
+func TestTooManyEmptyFoldersFailPermanently(t *testing.T) {
+	names := make([]string, task.MaxResults+1)
+	for i := range names {
+		names[i] = strconv.Itoa(i)
+	}
+	if _, err := folderEntries(names); !task.IsTooManyFiles(err) {
+		t.Errorf("got %v, want the error about too many files", err)
+	}
+}
+
 func TestAFolderWithoutFilesIsNoResult(t *testing.T) {
 	w := started(t, []string{"out"})
-	if err := os.MkdirAll(filepath.Join(w.Dir, "out", "sub"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	w.KeepsEmpty = true
+	makeFolders(t, w, "out/sub")
 	if err := w.SaveAll(t.Context(), &notingCarrier{}); err == nil || !strings.Contains(err.Error(), "has no file") {
 		t.Error(err)
 	}

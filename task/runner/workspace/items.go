@@ -111,6 +111,10 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	w.Baseline.Add(w, names)
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, pattern := range w.NewResults.Patterns {
+		found, _ := w.findWithFolder(pattern) // FinishItem meets the same errors
+		w.noteSubmitted(slices.DeleteFunc(found.Files, func(name string) bool { return !slices.Contains(names, name) }))
+	}
 	for _, name := range names {
 		if slices.ContainsFunc(w.Reports, func(pattern string) bool { return glob.Match(w.forItem(pattern), name) }) {
 			w.noteUnwritten(name)

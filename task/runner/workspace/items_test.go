@@ -4,10 +4,13 @@ import (
 	"context"
 	"os"
 	"slices"
+	"strings"
 	"testing"
+
+	"lanjobs/task"
 )
 
-// itemCarrier delivers empty files for each position.
+// itemCarrier delivers empty files for each position, and a folder for a name with a final slash.
 type itemCarrier struct {
 	Carrier
 	names [][]string
@@ -15,6 +18,12 @@ type itemCarrier struct {
 
 func (c itemCarrier) Fetch(_ context.Context, w *Workspace) error {
 	for _, name := range c.names[*w.OnlyItem] {
+		if folder, isFolder := strings.CutSuffix(name, "/"); isFolder {
+			if err := w.PlaceFolder(task.FolderEntry(folder, 0o755)); err != nil {
+				return err
+			}
+			continue
+		}
 		path, err := w.Place(name)
 		if err != nil {
 			return err
@@ -28,7 +37,7 @@ func (c itemCarrier) Fetch(_ context.Context, w *Workspace) error {
 
 func TestAnItemBorrowsThoseOfItsFilesThatWereNotThere(t *testing.T) {
 	w, incoming := &Workspace{Dir: t.TempDir()}, t.TempDir()
-	c := itemCarrier{names: [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1", "ref"}, nil}}
+	c := itemCarrier{names: [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1", "ref"}, {"data/a/", "data/c/empty/"}}}
 	for position, want := range [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1"}, nil} {
 		borrowed, err := w.FetchItem(t.Context(), c, incoming, int64(position))
 		if err != nil || !slices.Equal(borrowed, want) {

@@ -15,37 +15,40 @@ import (
 
 // This file finds the results that are only common inputs, which the task has not changed. The ledger prefers a result that a task has made.
 
-// NoteCommon remembers the stamps of the common inputs that match the results. Call it after NoteStart, and before the task starts.
+// NoteCommon remembers the stamps of the common inputs that match the results, and those for NewResults. Call it after NoteStart, and before the task starts.
 func (w *Workspace) NoteCommon() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, pattern := range w.NewResults.Patterns {
+		w.noteSubmitted(w.givenMatches(pattern))
+	}
 	if len(w.Common) == 0 {
 		return
 	}
 	w.Untouched = map[string]files.Stamp{}
 	for _, pattern := range w.Results {
-		for _, name := range w.commonMatches(pattern) {
-			w.noteUntouched(name)
+		for _, name := range w.givenMatches(pattern) {
+			if _, isCommon := slices.BinarySearch(w.Common, name); isCommon {
+				w.noteStamp(w.Untouched, name)
+			}
 		}
 	}
 	w.Common = nil
 }
 
-// commonMatches returns the common inputs that a pattern matches, or may match for some item of a batch.
-func (w *Workspace) commonMatches(pattern string) []string {
+// givenMatches returns the inputs that a pattern matches, or may match for some item of a batch.
+func (w *Workspace) givenMatches(pattern string) []string {
 	if slices.ContainsFunc(task.VarsIn(pattern), task.IsItemVar) {
 		fixed, _, _ := strings.Cut(pattern, "${")
 		dir := glob.Dir(fixed)
 		return slices.DeleteFunc(slices.Clone(w.Common), func(name string) bool { return dir != "." && !strings.HasPrefix(name, dir+"/") })
 	}
 	found, _ := w.findWithFolder(pattern) // SaveAll meets the same errors
-	return slices.DeleteFunc(found.Files, func(name string) bool {
-		_, isCommon := slices.BinarySearch(w.Common, name)
-		return !isCommon
-	})
+	return found.Files
 }
 
-func (w *Workspace) noteUntouched(name string) {
+// noteStamp adds the stamp of an input to stamps.
+func (w *Workspace) noteStamp(stamps map[string]files.Stamp, name string) {
 	stamp, err := w.stampAt(name)
 	if err == nil && stamp.Modified == w.began { // it came without a date, and a write in this step of the clock would not change its stamp
 		const longestStep = 2 * time.Second
@@ -53,14 +56,17 @@ func (w *Workspace) noteUntouched(name string) {
 		stamp, err = w.stampAt(name)
 	}
 	if err == nil {
-		w.Untouched[name] = stamp
+		stamps[name] = stamp
 	}
 }
 
 // isUntouched reports whether a file is a common input that the task has not written.
-func (w *Workspace) isUntouched(name string) bool {
-	was, isCommon := w.Untouched[name]
-	if !isCommon {
+func (w *Workspace) isUntouched(name string) bool { return w.hasStamp(w.Untouched, name) }
+
+// hasStamp reports whether a file is still as noteStamp has found it.
+func (w *Workspace) hasStamp(stamps map[string]files.Stamp, name string) bool {
+	was, isNoted := stamps[name]
+	if !isNoted {
 		return false
 	}
 	is, err := w.stampAt(name)

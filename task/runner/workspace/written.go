@@ -22,23 +22,25 @@ type Keeper interface {
 // maxSearchedEntries is after how many files and folders, besides the given ones, the search for written files stops.
 const maxSearchedEntries = 200_000
 
-// KeepWritten passes the files that the task has made or changed to a Keeper, unless there are none, and counts them. If it cannot keep
+// KeepWritten passes the files that the task has made or changed to a Keeper with its new empty folders, unless there is no file. It
+// counts the files. If it cannot keep
 // some, it keeps the others and returns the first reason.
 func (w *Workspace) KeepWritten(ctx context.Context, k Keeper, given *Inventory) (count int, _ error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	names, notFound := w.findWritten(given)
+	names, empty, notFound := w.findWritten(given)
 	written, notRead := w.describeSome(names)
 	if len(written) == 0 {
 		return 0, cmp.Or(notFound, notRead)
 	}
-	notKept := k.KeepWritten(ctx, w, w.asTheTaskLeftThem(written))
-	return len(written), cmp.Or(notKept, notFound, notRead)
+	folders, badFolder := folderEntries(empty)
+	notKept := k.KeepWritten(ctx, w, w.asTheTaskLeftThem(slices.Concat(written, folders)))
+	return len(written), cmp.Or(notKept, notFound, notRead, badFolder)
 }
 
-// findWritten returns the sorted names of the written files that are neither reports nor results. Of too many it takes the newest, because a task unpacks
-// its material before it works.
-func (w *Workspace) findWritten(given *Inventory) (names []string, problem error) {
+// findWritten returns the sorted names of the written files that are neither reports nor results, and the new empty folders. Of too many
+// files it takes the newest, because a task unpacks its material before it works.
+func (w *Workspace) findWritten(given *Inventory) (names, empty []string, problem error) {
 	savedOtherwise, _ := w.findAll(slices.Concat(w.Reports, w.Results)) // SaveReports and SaveFailed have met the same errors
 	given.mu.Lock()
 	defer given.mu.Unlock()
@@ -46,7 +48,11 @@ func (w *Workspace) findWritten(given *Inventory) (names []string, problem error
 	problem = w.eachKeepable(maxSearchedEntries+given.entries(), func(name string, info fs.FileInfo) {
 		_, isSaved := slices.BinarySearch(savedOtherwise, name)
 		isWritten := !given.isUntouched(name, info) || w.isCheckpointed(name) // an earlier attempt has written the files of a checkpoint
-		if isWritten && !isSaved {
+		switch {
+		case !isWritten || isSaved:
+		case info.IsDir():
+			empty = append(empty, name)
+		default:
 			found = append(found, task.File{Name: name, Modified: task.DateOf(info.ModTime())})
 		}
 	})
@@ -56,10 +62,10 @@ func (w *Workspace) findWritten(given *Inventory) (names []string, problem error
 		found = found[:task.MaxResults]
 	}
 	slices.SortFunc(found, task.ByName)
-	return task.Map(found, func(f task.File) string { return f.Name }), problem
+	return task.Map(found, func(f task.File) string { return f.Name }), empty, problem
 }
 
-// eachKeepable visits the regular files outside venvs and caches, among the first so many entries of the directory. It follows no link,
+// eachKeepable visits the regular files and the empty folders outside venvs and caches, among the first so many entries of the directory. It follows no link,
 // and takes the upper folders first. It returns the first reason for which it may have missed a file.
 func (w *Workspace) eachKeepable(limit int, visit func(name string, info fs.FileInfo)) (problem error) {
 	for queue := []string{"."}; len(queue) > 0; queue = queue[1:] {
@@ -73,6 +79,11 @@ func (w *Workspace) eachKeepable(limit int, visit func(name string, info fs.File
 		}
 		if dir != "." && slices.ContainsFunc(entries, marksVenvOrCache) {
 			continue
+		}
+		if err == nil && len(entries) == 0 && dir != "." {
+			if info, err := fs.Stat(w, dir); err == nil {
+				visit(dir, info)
+			}
 		}
 		limit -= len(entries)
 		for _, e := range entries {

@@ -82,6 +82,9 @@ func sameSentFiles(a, b *task.Spec) bool {
 func sentFiles(spec *task.Spec) map[string]task.File {
 	files := map[string]task.File{}
 	for _, f := range spec.AllFiles() {
+		if f.IsFolder() && f.Size == 0 { // earlier releases sent no empty folders
+			continue
+		}
 		if f.Size == 0 { // which files are small enough to be embedded is up to the version
 			sum := sha256.Sum256(f.Data)
 			f.Size, f.Sum = int64(len(f.Data)), cmp.Or(f.Sum, task.Sum(hex.EncodeToString(sum[:])))

@@ -52,6 +52,9 @@ func (w *folderWalk) walk(dir string, top bool, in place) error {
 	if err != nil {
 		return err
 	}
+	if len(list) == 0 && !top && !in.incidental {
+		w.EmptyFolders = append(w.EmptyFolders, dir)
+	}
 	has := func(name string) bool {
 		return slices.ContainsFunc(list, func(e fs.DirEntry) bool { return e.Name() == name })
 	}

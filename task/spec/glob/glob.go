@@ -16,10 +16,12 @@ const maxVisited = 2_000_000
 
 var errVisited = fmt.Errorf("this pattern and those before it search more than %d files", maxVisited)
 
-// Matches are the files that a pattern matches, and what it leaves out. Both lists are unsorted and may contain duplicates.
+// Matches are the files that a pattern matches, and what it leaves out. The lists are unsorted and may contain duplicates.
 type Matches struct {
 	Files   []string
 	LeftOut []task.Omission
+	// EmptyFolders has those that lie in a folder that is taken whole, or that a final ** reaches.
+	EmptyFolders []string
 }
 
 // globber finds the files that match a pattern. *, ? and [a-z] match within one name, and ** matches zero or more directories. As
@@ -221,6 +223,10 @@ func (g *globber) deep(dir string, rest []string) error {
 	list, err := g.read(dir)
 	if err != nil {
 		return err
+	}
+	takesAll := len(rest) == 1 && rest[0] == "*"
+	if takesAll && len(list) == 0 && dir != "." {
+		g.EmptyFolders = append(g.EmptyFolders, dir)
 	}
 	for _, e := range list {
 		if !e.IsDir() && e.Type()&linkModes == 0 {

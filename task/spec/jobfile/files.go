@@ -28,6 +28,7 @@ type attacher struct {
 // attach adds the files, and records where they come from and which of them a setup script gets.
 func (a *attacher) attach(spec *task.Spec, f *file) {
 	a.folder.packages = newPackageFiles()
+	a.folder.sendsEmpty = !a.o.Lenient
 	own := make([][]*ownPattern, len(f.stages))
 	for i, s := range f.stages {
 		own[i] = a.takeOwnPatterns(s, &spec.Stages[i])
@@ -103,7 +104,7 @@ func (a *attacher) embed(spec *task.Spec, lists []fileList) {
 			return
 		}
 		for i, file := range *x.files {
-			if _, kept := a.folder.sent.keptFile(file.Name); kept {
+			if _, kept := a.folder.sent.keptFile(file.Name); kept || file.IsFolder() {
 				continue
 			}
 			data, err := readFile(a.folder.files(), file.Name, task.MaxFilesBytes)

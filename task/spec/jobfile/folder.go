@@ -23,6 +23,8 @@ type jobFolder struct {
 	hasParams bool          // a pattern may contain the escaped value of a parameter
 	hasCells  bool          // each pattern contains an escaped item
 	packages  *packageFiles // nil until the files of the key files are searched
+	// sendsEmpty says that the matches of a folder that has files include its empty subfolders.
+	sendsEmpty bool
 }
 
 // readable reports whether the folder is known and may be read.
@@ -60,6 +62,9 @@ func (j *jobFolder) find(base, p string, folders bool) (glob.Matches, error) {
 			}
 			found, packages, err := glob.Folder(fsys, dir, ask, &j.disk.visited)
 			j.packages.add(found.Files, packages)
+			if j.sendsEmpty && len(found.Files) > 0 {
+				found.Files = append(found.Files, found.EmptyFolders...)
+			}
 			return found, err
 		}
 	}

@@ -87,6 +87,7 @@ func (a *attacher) refuseOwn(p *ownPattern, what, suggestion string) {
 func (a *attacher) addOwnFiles(spec *task.Spec, st *task.StageSpec, s *scope, patterns []*ownPattern) {
 	finder := newOwnFinder(a.folder)
 	if a.o.Survey != nil {
+		finder.folder.sendsEmpty = false // the lists decide whether an item is up to date
 		a.o.Survey.OwnFiles = func(item string) ([][]string, error) { return finder.filesOf(patterns, item) }
 		return
 	}

@@ -93,7 +93,7 @@ func (s *Series) sharedFiles() []task.File {
 	for _, st := range s.Outline.Stages {
 		all = append(all, st.Files...)
 	}
-	return all
+	return task.OnlyFiles(all)
 }
 
 // sharedTest returns syncer.Line.IsShared.

@@ -84,7 +84,10 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 	for _, files := range []*[]task.File{&spec.Files, &spec.Stages[0].Files} {
 		var sent []task.File
 		for _, file := range *files {
-			if spec.Incidental[file.Name] {
+			if s.isFolderOfResult(file) {
+				continue
+			}
+			if spec.Incidental[file.Name] || file.IsFolder() {
 				sent = append(sent, file)
 				continue
 			}

@@ -29,6 +29,11 @@ func (s *Series) mayBeResult(f task.File) bool {
 	return isInResultDir && slices.ContainsFunc(s.Stage().Results, endsAlike)
 }
 
+// isFolderOfResult reports whether an input is an empty folder that an earlier result may have left. A task must not find it in its way.
+func (s *Series) isFolderOfResult(f task.File) bool {
+	return f.IsFolder() && slices.ContainsFunc(s.Stage().Results, func(pattern string) bool { return transfer.MatchesForAnyItem(pattern, f.Name) })
+}
+
 // expectedAmong returns the set of the paths of all items' results. It returns nil if no file that the job sends to all shards may be one.
 func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
 	lastStage := &spec.Stages[len(spec.Stages)-1]

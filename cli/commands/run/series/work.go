@@ -40,7 +40,7 @@ func (s *Series) removeOwnOutput(f *syncer.Folder, spec *task.Spec) {
 	isExpectedResult := s.expectedAmong(spec)
 	isOwnOutput := func(file task.File) bool {
 		path := s.PathOf(file.Name)
-		if isRecord(file.Name) || isExpectedResult[path] {
+		if isRecord(file.Name) || isExpectedResult[path] || s.isFolderOfResult(file) {
 			return true
 		}
 		return s.mayBeResult(file) && f.Made(path)

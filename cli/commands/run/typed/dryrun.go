@@ -108,7 +108,7 @@ func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string)
 
 func sent(spec *task.Spec, st *task.StageSpec) string {
 	var parts []string
-	if files := slices.Concat(spec.Files, st.Files); len(files) > 0 {
+	if files := task.OnlyFiles(slices.Concat(spec.Files, st.Files)); len(files) > 0 {
 		size := task.TotalSize(files)
 		for _, f := range files {
 			size += int64(len(f.Data))

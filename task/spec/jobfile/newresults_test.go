@@ -1,0 +1,49 @@
+package jobfile
+
+import (
+	"io/fs"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+func TestWhichStagesNeedNewResults(t *testing.T) {
+	const named = `results: ["out/${LANJOBS_ITEM_STEM}"]`
+	const exempt = "(exempt)"
+	for keys, want := range map[string]string{
+		`files: [., "./x[1].fq"], ` + named:                        `. x\[1].fq`,
+		`files: ["{.}.srt"], ` + named:                             "${LANJOBS_ITEM_ROOT}.srt",
+		`files: [.], results: ["${LANJOBS_SHARD}.png"]`:            ".",
+		`files: [.], results: ["${LANJOBS_ITEM}"]`:                 exempt,
+		`files: [.], results: ["out/*"]`:                           exempt,
+		`files: [.], optional_results: ["${LANJOBS_ITEM_STEM}.x"]`: exempt,
+		named: exempt,
+	} {
+		spec, notes := said("run: x\nshards: {files: [a.fq]}\n"+strings.NewReplacer(", results", "\nresults", ", optional", "\noptional").Replace(keys), withFiles("a.fq", "a.srt", "x[1].fq"))
+		if spec == nil {
+			t.Fatalf("%s: %s", keys, notes)
+		}
+		got := exempt
+		if st := spec.Stages[0]; st.NeedsNewResults {
+			got = strings.Join(st.LiteralFiles, " ")
+		}
+		if got != want || spec.Lenient().Stages[0].NeedsNewResults {
+			t.Errorf("%s: got the literal files %q, want %q, and no check in the lenient spec", keys, got, want)
+		}
+	}
+}
+
+func TestAWholeFolderIsSentWithItsEmptySubfolders(t *testing.T) {
+	folder := &fstest.MapFile{Mode: fs.ModeDir | 0o755}
+	disk := fstest.MapFS{"tool/run": {}, "tool/cache": folder, "tool/.hidden": folder, "in/a/1": {}, "in/a/tmp": folder, "glob/1": {}, "glob/sub": folder}
+	const job = "run: x\nshards: {items: [a]}\nfiles: [tool, \"in/{}\", \"glob/*\"]"
+	for isLenient, want := range map[bool]string{false: "in/a/1 in/a/tmp | glob/1 tool/cache tool/run", true: "in/a/1 | glob/1 tool/run"} {
+		spec, notes := said(job, Options{Dir: "/job", FS: func(string) fs.FS { return disk }, Lenient: isLenient})
+		if spec == nil {
+			t.Fatal(notes)
+		}
+		if got := filesByPosition(spec); got != want {
+			t.Errorf("lenient %t: got %q, want %q", isLenient, got, want)
+		}
+	}
+}
