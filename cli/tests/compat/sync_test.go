@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -173,6 +174,11 @@ func checkStaysDone(t *testing.T, d *harness.Desk, line syncLine) {
 			if name != "" && after[name].content == "" {
 				t.Errorf("%s is missing or empty", name)
 			}
+		}
+		if line.NewResult == line.NewSource { // work in place keeps the original
+			maps.DeleteFunc(after, func(name string, file userFile) bool {
+				return strings.HasPrefix(name, ".lanjobs-replaced/") && file.content == before[spareSource].content
+			})
 		}
 		delete(after, line.NewSource)
 		delete(after, line.NewResult)

@@ -120,7 +120,7 @@ func TestProcRows(t *testing.T) {
 			"ran 2\nran 0\n"},
 		"input is a result": {`echo 1 > data; set -- --files data --results data -- sh -c 'echo 2 >> data'
 			lanjobs run --sync "$@"; echo $?; lanjobs run --sync --force "$@"; cat data; ls -A | grep -c replaced; true`,
-			"1\n1\n2\n0\n"},
+			"1\n1\n2\n1\n"},
 		"named folder": {`echo "$count; mkdir -p \$1" > make.sh; line() { lanjobs run --sync --here -- sh make.sh inbox; ran; }
 			line; line; touch inbox/new; line; line`,
 			"ran 1\nran 0\nran 1\nran 1\n"},

@@ -48,6 +48,10 @@ func TestProcFolders(t *testing.T) {
 			lanjobs run -q --name late --sync --each 'in/*.txt' --files {.}.cfg --results {.}-small.txt -- sh -c "$hold; cp {} {.}-small.txt" 2> said &
 			await began; echo c > in/c.txt; echo 22 > in/a.cfg; touch go; wait $!; echo $?; grep -o 'in/[^ ]* \(waits\|changed\)' said`,
 			"1\nin/c.txt waits\nin/a.cfg changed\n"},
+		"folder that arrives during the run": {`mkdir in/old; echo 1 > in/old/file
+			lanjobs run -q --name folders --sync --each 'in/*/' --results '{/}.tar' -- sh -c "$hold; tar cf {/}.tar {}" 2> said &
+			await began; mkdir in/new; touch go; wait $!; echo $?; grep -o 'in/[^ ]* waits\|[0-9]* waiting' said`,
+			"1\nin/new waits\n1 waiting\n"},
 		"schedule with a follower": {`mkdir out; echo half > out/a.txt; set -- --name watched --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/}
 			printf '%s\n' 'name: follower' 'schedule: {after: watched}' "run: touch $PWD/followed" > follower.yaml
 			trigger() { lanjobs schedule trigger watched --wait > /dev/null; echo $?; }

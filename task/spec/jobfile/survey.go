@@ -28,9 +28,13 @@ const StandIn = "FILE"
 
 // survey fills in v, and returns the items of the job.
 func (m *matcher) survey(v *Survey, s *scope, patterns []string) []string {
+	earlier := v.Again // a long list of patterns comes in several calls
 	v.Again = func() (now Survey) {
+		if earlier != nil {
+			now = earlier()
+		}
 		m.folder.disk.visited = 0 // the limit is for each search
-		m.survey(&now, s, v.Patterns)
+		m.survey(&now, s, patterns)
 		return now
 	}
 	var omitted []task.Omission
