@@ -57,7 +57,6 @@ type syncRun struct {
 	failed         map[string]string // the failures to report, by source
 
 	// The next fields have manifest paths.
-	unannounced   []string
 	movedObsolete []string
 	leftObsolete  []string
 	maybeObsolete []string // earlier versions, and results with IsUntouched
