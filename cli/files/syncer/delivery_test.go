@@ -31,7 +31,11 @@ func TestSourceThatIsTouchedDuringItsJobGetsItsResult(t *testing.T) {
 			w.duringTheJob(func() { w.writeAt("a.src", "1", time.Unix(5e8, 0)) })
 			w.wantRun(oneMade)
 			w.wantRun(Summary{Done: 1})
-			w.wantKept()
+			if result == "%.src" {
+				w.wantKept("1")
+			} else {
+				w.wantKept()
+			}
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
+func TestEachReplacedResultIsKept(t *testing.T) {
 	for _, large := range []bool{false, true} {
 		w := newWorld(t, "%.out")
 		w.large = large
@@ -29,7 +29,7 @@ func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
 		w.wantRun(Summary{Failed: 1, NewlyFailed: 1, Jobs: 1})
 		w.refuses = func(string) error { return nil }
 		w.wantRun(oneMade)
-		w.wantKept()
+		w.wantKept("w(1)")
 
 		w.write("a.src", "2")
 		w.wantRun(oneMade)
@@ -37,9 +37,9 @@ func TestOnlyWhatCannotBeMadeAgainIsKept(t *testing.T) {
 		w.write("a.src", "3")
 		w.cfg.Force = true
 		sum, _ := w.sync()
-		w.wantKept("mine", "v(1)")
-		w.wantFile(replaced.DirName+"/"+w.now.Format(time.DateOnly)+"/a.out", "v(1)")
-		if sum.Replaced != (replaced.Amount{Files: 2, Bytes: 8}) || strings.Count(w.said.String(), "is kept as") != 2 {
+		w.wantKept("mine", "v(1)", "w(1)")
+		w.wantFile(replaced.DirName+"/"+w.now.Format(time.DateOnly)+"/a.out", "w(1)")
+		if sum.Replaced != (replaced.Amount{Files: 3, Bytes: 12}) || strings.Count(w.said.String(), "is kept as") != 3 {
 			t.Errorf("%+v\n%s", sum, &w.said)
 		}
 	}
@@ -49,6 +49,7 @@ func TestAdoptedFileIsKeptWhenTheCommandChanges(t *testing.T) {
 	w := newWorld(t, "%.out")
 	w.write("a.src", "1")
 	w.write("a.out", "retouched")
+	w.cfg.TrustsExisting = true
 	w.wantRun(Summary{Done: 1})
 	w.work = "v"
 	w.wantRun(oneMade)
@@ -71,12 +72,12 @@ func TestSourceOfEqualSizeAndDateDoesNotCostAResult(t *testing.T) {
 	}
 }
 
-func TestWorkInPlaceKeepsNothing(t *testing.T) {
+func TestWorkInPlaceKeepsTheOriginal(t *testing.T) {
 	w := newWorld(t, "%.src")
 	w.cfg.Force = true
 	w.write("a.src", "1")
 	w.wantRun(oneMade)
-	w.wantKept()
+	w.wantKept("1")
 }
 
 func TestResultWaitsIfTheEarlierFileCannotBeKept(t *testing.T) {

@@ -157,7 +157,7 @@ func TestLaterSuccessOfAFileIsFetchedOnce(t *testing.T) {
 	w.wantRun(oneMade)
 	w.wantFile("a.out", "w(again)")
 	w.wantStarted(1)
-	w.wantKept()
+	w.wantKept("w(1)")
 	w.ledger.requests = 0
 	w.wantRun(Summary{Done: 1})
 	if w.ledger.requests != 1 {

@@ -303,6 +303,9 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 // deliver does what package transfer does with a result, and reports whether it is in the folder now.
 func (w *world) deliver(ctx context.Context, d *Delivery, item string, result Result, text string) bool {
 	name := filepath.Base(result.Path)
+	if below, err := filepath.Rel(w.cfg.Dir, result.Path); err == nil && filepath.Ext(name) != ".src" {
+		name = filepath.ToSlash(below)
+	}
 	if w.read(name) == text && exists(w.path(name)) {
 		return d.Awaits(item)
 	}

@@ -42,17 +42,14 @@ func (w *waiting) receive(name, content string) error {
 func TestARerunInPlaceKeepsTheEarlierResult(t *testing.T) {
 	for _, isUploaded := range []bool{false, true} {
 		w := newWaiting(t, isUploaded)
-		if err := w.receive("photo", "marked"); err != nil || w.said.Len() > 0 || len(w.home.kept()) > 0 {
-			t.Fatalf("the first pass: error %v, said %q, kept %q; want none of these", err, &w.said, w.home.kept())
+		w.must(w.receive("photo", "marked"))
+		if err := w.receive("photo", "marked anew"); (err == nil) != isUploaded {
+			t.Errorf("uploaded %t: got the error %v, want one only if the task has read its own result", isUploaded, err)
 		}
-		if err := w.receive("photo", "marked anew"); err != nil {
-			t.Fatal(err)
-		}
-		if got, kept := w.read("photo"), w.home.kept(); got != "marked anew" || !slices.Equal(kept, []string{"marked"}) {
-			t.Errorf("uploaded %t: the photo is %q, and %q are kept; want the new result, and the earlier one kept", isUploaded, got, kept)
-		}
-		if hasWarned := strings.Contains(w.said.String(), "a second pass in place has changed photo"); hasWarned == isUploaded {
-			t.Errorf("uploaded %t: it said %q, want a warning only if the task has read its own result", isUploaded, &w.said)
+		w.SecondPass = true
+		w.must(w.receive("photo", "marked anew"))
+		if got, kept := w.read("photo"), w.home.kept(); got != "marked anew" || !slices.Equal(kept, []string{"marked", "raw"}) {
+			t.Errorf("uploaded %t: the photo is %q, and %q are kept; want the new result, and both earlier files kept", isUploaded, got, kept)
 		}
 	}
 }
@@ -111,10 +108,10 @@ func TestIsCopyOfGoesByTheDateOrTheContent(t *testing.T) {
 // A repeated --sync line has done the photo in the job j2. Then the user retries the cancelled job j1, or starts a new one.
 func TestResultOfALaterJobWithTheSameWorkGetsASecondPass(t *testing.T) {
 	for _, c := range []struct {
-		name      string
-		submitted time.Time
-		command   string
-		wantsWarn bool
+		name         string
+		submitted    time.Time
+		command      string
+		isSecondPass bool
 	}{
 		{"a retry of an earlier job", time.Now().Add(-time.Hour), "mark", true},
 		{"a retry of other work", time.Now().Add(-time.Hour), "resize", false},
@@ -131,28 +128,13 @@ func TestResultOfALaterJobWithTheSameWorkGetsASecondPass(t *testing.T) {
 		spec.Stages[0].Run = c.command
 		w.Results = &Results{Call: w.call, Job: "j1", Into: w.into, Force: true, History: w.History, Sources: WatchSources(w.call, &spec, w.into)}
 		w.Sources.submitted = c.submitted
-		if err := w.receive("photo", "marked twice"); err != nil {
-			t.Fatal(err)
+		if err := w.receive("photo", "marked twice"); (err != nil) != c.isSecondPass {
+			t.Errorf("%s: got the error %v, want one: %t", c.name, err, c.isSecondPass)
 		}
-		hasWarned := strings.Contains(w.said.String(), "a second pass in place has changed photo")
-		if hasWarned != c.wantsWarn || c.wantsWarn && !slices.Equal(w.home.kept(), []string{"marked"}) {
-			t.Errorf("%s: said %q and kept %q, want a warning with a copy: %t", c.name, &w.said, w.home.kept(), c.wantsWarn)
+		w.SecondPass = true
+		w.must(w.receive("photo", "marked twice"))
+		if kept := w.home.kept(); !slices.Equal(kept, []string{"marked", "raw"}) {
+			t.Errorf("%s: %q are kept, want both earlier files", c.name, kept)
 		}
-	}
-}
-
-// The user has edited the photo after the job j1 had read it, and the job j2 has marked that edit.
-func TestResultOfAnEarlierJobReplacesNoMarkedEdit(t *testing.T) {
-	w := newWaiting(t, false)
-	earlier := w.Results
-	earlier.Sources.submitted = time.Now().Add(-time.Hour)
-	w.put("photo", "edited")
-	w.Results = &Results{Call: w.call, Job: "j2", Into: w.into, Force: true, History: w.History, Sources: WatchSources(w.call, earlier.Sources.spec, w.into)}
-	if err := w.receive("photo", "edited and marked"); err != nil {
-		t.Fatal(err)
-	}
-	w.Results = earlier
-	if err := w.receive("photo", "marked"); err == nil || w.read("photo") != "edited and marked" {
-		t.Errorf("the photo is %q, and the error is %v; want the marked edit and an error", w.read("photo"), err)
 	}
 }

@@ -1,8 +1,8 @@
 package transfer
 
 import (
+	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"testing"
@@ -51,46 +51,27 @@ func (c *copier) leaveReceipts() {
 	r.History.save()
 }
 
-func (c *copier) leaveStoredJob() {
-	c.api.Reply(apitype.ListJobs, func(*http.Request) (list apitype.JobList) {
-		list.Items = []apitype.JobView{{ID: "j1", HasResults: true}}
-		return list
-	})
-	c.api.Reply(apitype.ListResults, func(*http.Request) apitype.List[apitype.ResultView] {
-		return apitype.List[apitype.ResultView]{Items: c.results}
-	})
-	c.api.Reply(apitype.GetJob, func(*http.Request) apitype.JobView { return apitype.JobView{} })
-	c.api.Reply(apitype.GetJobSpec, func(*http.Request) task.Spec { return *c.spec })
-}
-
-// judgeAll decides about a new version of each result, and writes nothing.
-func (c *copier) judgeAll() {
+// admitAll decides about a new version of each result, and writes nothing.
+func (c *copier) admitAll() {
 	r := c.newResults()
 	for _, v := range c.results {
 		a, err := r.open(resultOf(v.Name, "newer"), c.into)
-		if err != nil {
-			c.t.Fatal(err)
-		}
-		mustKeep, err := r.judge(c.t.Context(), a, nil)
-		_ = a.root.Close()
-		if mustKeep || err != nil {
-			c.t.Fatalf("%s can be made again, but: %v, %v", v.Name, mustKeep, err)
-		}
+		c.must(err)
+		c.must(errors.Join(r.admit(c.t.Context(), a, nil), a.root.Close()))
+		r.noteDelivered(c.t.Context(), v, c.into)
 	}
 }
 
 // Each look at a file allocates, so the allocations count the work.
 func TestReplacingTheResultsOfOneTaskTakesLinearWork(t *testing.T) {
 	const few, factor = 12, 4
-	for name, leaveHistory := range map[string]func(*copier){"receipts": (*copier).leaveReceipts, "a stored job": (*copier).leaveStoredJob} {
-		workFor := func(files int) float64 {
-			c := newCopier(t, files)
-			leaveHistory(c)
-			return testing.AllocsPerRun(1, c.judgeAll)
-		}
-		small, large := workFor(few), workFor(factor*few)
-		if large > 1.25*factor*small {
-			t.Errorf("with %s, %d results take %.0f allocations, and %d take %.0f", name, few, small, factor*few, large)
-		}
+	workFor := func(files int) float64 {
+		c := newCopier(t, files)
+		c.leaveReceipts()
+		return testing.AllocsPerRun(1, c.admitAll)
+	}
+	small, large := workFor(few), workFor(factor*few)
+	if large > 1.25*factor*small {
+		t.Errorf("%d results take %.0f allocations, and %d take %.0f", few, small, factor*few, large)
 	}
 }

@@ -118,7 +118,7 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 			removed = append(removed, name)
 		}
 	}
-	if len(removed) > 0 {
+	if len(removed) > 0 && r.Step == nil { // the program of a step has deleted them itself
 		r.Call.Report.Note("%s", syncer.ObsoleteNote(removed, replaced.Folder{Dir: r.Into}, r.Expiry.keepsNone()))
 	}
 	return err
@@ -174,16 +174,20 @@ func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	return !isEditedOriginal && !r.Sources.isNamed(file)
 }
 
+// remove keeps no copy of a target that its step was sent. mayRemove has found its receipt.
 func (r *Results) remove(name string) error {
+	change := replaced.Replacement{Name: name}
+	change.IsDisposable = func(old replaced.Version) bool { return r.Step != nil && r.Sources.hasSent(name, old.Sum) }
 	dir := r.Into
 	if r.Own {
-		dir, name = filepath.Split(filepath.Join(r.Into, name))
+		dir, change.Name = filepath.Split(filepath.Join(r.Into, name))
 	}
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	_, err = r.replace(r.Into, replaced.Replacement{Root: root, Name: name})
+	change.Root = root
+	_, err = r.replace(r.Into, change)
 	return err
 }

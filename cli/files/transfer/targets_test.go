@@ -61,7 +61,7 @@ func TestStepGetsItsExistingTargetsAsWritableInputs(t *testing.T) {
 		h.put(name, "text")
 	}
 	h.must(os.Chmod(filepath.Join(h.into, "db"), 0o444))
-	st := task.StageSpec{Shards: 1, Results: []string{"db", "named", "site", "empty", "all/", "*.log", "new"}, Files: []task.File{{Name: "named", Mode: 0o644}}}
+	st := task.StageSpec{Name: "main", Shards: 1, Results: []string{"db", "named", "site", "empty", "all/", "*.log", "new"}, Files: []task.File{{Name: "named", Mode: 0o644}}}
 	spec := &task.Spec{Dir: t.TempDir(), Stages: []task.StageSpec{st}}
 	NewStep(spec, h.into, time.Time{})
 	files := spec.AllFiles()

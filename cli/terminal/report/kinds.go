@@ -78,7 +78,7 @@ const (
 const (
 	RunNow         StepKind = "To run it now"
 	RemoveSchedule StepKind = "to remove it"
-	ForceEachRun   StepKind = "To let each run replace its results, add --force to the line"
+	ForceEachRun   StepKind = "To let each run replace its results, add --force --keep-replaced 30d to the line"
 )
 
 // Steps of the notes about a line or a job file.

@@ -306,33 +306,27 @@ func TestLoginForProgramsKeepsOtherFilesOfItsNames(t *testing.T) {
 	b := away(t, home)
 	dir := t.TempDir()
 	other := newRemoteCluster(t, "office").admit(t, "web server")
-	theirs := map[string]string{"ca.pem": other.CACert, "cert.pem": other.Cert, "key.pem": other.Key, "curlrc": "proxy = nas\n", "key.pem.old-1": "older\n"}
+	theirs := map[string]string{"ca.pem": other.CACert, "cert.pem": other.Cert, "key.pem": other.Key, "curlrc": "proxy = nas\n"}
 	for name, text := range theirs {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken, "--pem", dir)
-	b.wants("stderr", b.err.String(), "key.pem.old-2")
+	b.wants("stderr", b.err.String(), ".lanjobs-replaced")
 	b.expect(exit.Done, "login", "mini-1", "--token", loginToken, "--pem", dir) // it renews the first login, and keeps nothing of it
 
-	want := map[string]string{
-		"ca.pem":         home.info.CACert,
-		"ca.pem.old-1":   theirs["ca.pem"],
-		"cert.pem.old-1": theirs["cert.pem"],
-		"curlrc.old-1":   theirs["curlrc"],
-		"key.pem.old-1":  theirs["key.pem.old-1"],
-		"key.pem.old-2":  theirs["key.pem"],
+	if got, err := os.ReadFile(filepath.Join(dir, "ca.pem")); err != nil || string(got) != home.info.CACert {
+		t.Errorf("ca.pem has %q (%v), want the cluster's certificate", got, err)
 	}
-	for name, text := range want {
-		got, err := os.ReadFile(filepath.Join(dir, name))
-		if err != nil || string(got) != text {
-			t.Errorf("%s has %q (%v), want %q", name, got, err, text)
+	for name, text := range theirs {
+		kept, err := filepath.Glob(filepath.Join(dir, ".lanjobs-replaced", "*", name))
+		if err != nil || len(kept) != 1 {
+			t.Fatalf("the copies of %s are %q (%v), want one", name, kept, err)
 		}
-	}
-	kept, err := filepath.Glob(filepath.Join(dir, "*.old-*"))
-	if err != nil || len(kept) != 5 {
-		t.Errorf("the kept files are %q (%v), want the five that were there", kept, err)
+		if got, err := os.ReadFile(kept[0]); err != nil || string(got) != text {
+			t.Errorf("%s has %q (%v), want %q", kept[0], got, err, text)
+		}
 	}
 }
 

@@ -42,8 +42,9 @@ func TestProcFoldersOnDisksThatFail(t *testing.T) {
 			video usb/Small 2>&1 | grep -c 'is full'; cp -r usb/Small Larger; video Larger; ls Larger; lanjobs ls | grep -c ^moved`,
 			"1\na.mp4\n1\n"},
 		"subfolder on another disk": {`mkdir -p usb/out/in; mount -t tmpfs none usb/out/in; line; echo second > in/a.txt; line
-			cat usb/out/in/a.txt usb/out/.lanjobs-replaced/*/in/a.txt`,
-			"second\na\n"},
+			cat usb/out/in/a.txt usb/out/in/.lanjobs-replaced/*/a.txt
+			line --keep-replaced 0; ls -A usb/out/in`,
+			"second\na\na.txt\nb.txt\n"},
 		"read-only": {`mkdir -p in/sub usb/out/in/sub; echo c > in/sub/c.txt; chmod 555 usb/out/in/sub; as=limited
 			line 2>&1 | grep -c 'c.txt failed: .*writable'; wc -l < ran; chmod 755 usb/out/in/sub; line; wc -l < ran`,
 			"1\n2\n3\n"},

@@ -48,12 +48,12 @@ func TestProcSyncFollowsRetries(t *testing.T) {
 			"final a-later final b-later\na a b b b\n"},
 		"file that a later job has made again": {`echo 1 | tee a > b
 			line() { lanjobs run --name older --sync --each '[ab]' --files t.sh --results {}.out -- sh -c 'sh t.sh {} > {}.out' > /dev/null; }
-			advice() { grep -o -e 'get .* --force' -e 'repeat the --sync' ../said; }
+			advice() { grep -c 'get .* --force' ../said; }
 			line; first=$(lanjobs show older -o name); echo later > ../version; echo 22 > b; line
 			again $first/main/0 --wait 2> ../said || echo $?; advice; lanjobs get $first 2> ../said || echo $?; advice
 			line; answers -h *.out
-			again $first/main/0 --wait --force 2> ../said; advice; answers -h *.out; line; answers -h *.out`,
-			"7\nrepeat the --sync\n7\nrepeat the --sync\na-later b-later\nrepeat the --sync\na-later b-first\na-later b-later\n"},
+			again $first/main/0 --wait --force 2> ../said; cat .lanjobs-replaced/*/b.out | grep -c b-later; answers -h *.out; line; answers -h *.out`,
+			"7\n1\n7\n1\na-later b-later\n1\na-later b-first\na-later b-later\n"},
 		"file of --sync that is older than the job": {`echo 1 > a; line() { lanjobs run --name newer "$@" --each a --files t.sh --results a.out -- sh -c 'sh t.sh a > a.out'; }
 			line --sync > /dev/null; echo later > ../version; line --detach > /dev/null
 			lanjobs get newer --wait 2> ../said || echo $?; grep -c 'get .* --force' ../said`,

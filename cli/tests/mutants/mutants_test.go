@@ -122,7 +122,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"a broken cleanup alerts", "fsm", "Job.BrokenCleanup", "return 0, false"},
 	{"reasons come from the plan", "node/leader/plan", "placer.judgeShard", "return \"\""},
 	{"a name means a whole file", "node/files/filestore", "Part.Finish", "return p.grow()"},
-	{"no command destroys what it cannot make again", "cli/files/syncer", "owners.canMakeAgain", "return true"},
+	{"no command destroys what it cannot make again", "task/folders/replaced", "oldFile.needsNoCopy", "return true"},
 	{"no command destroys what it cannot make again", "cli/files/syncer", "entry.forgetContent", "return"},
 	{"a container swallows no original", "task/runner/container", "Runtime.readOnlyArgs", "return nil"},
 	{"a line expires only its own files", "cli/files/syncer", "Replaced.ownershipTest", "return func(replaced.File) bool { return true }"},

@@ -83,15 +83,17 @@ func ownedBelow(dir string, isOwn func(File) bool) func(File) bool {
 	}
 }
 
-// Show names the folder's stores for a message. It leaves out one that has only pointers.
-func (f Folder) Show() string {
-	var stores []string
+// Stores returns the paths of the folder's stores. It leaves out one that has only pointers.
+func (f Folder) Stores() (stores []string) {
 	others := f.otherDisks()
 	if len(others) == 0 || f.countHere().Files > 0 {
-		stores = append(stores, task.ShowFile(f.Path()))
+		stores = append(stores, f.Path())
 	}
 	for _, dir := range others {
-		stores = append(stores, task.ShowFile(f.below(dir).Path()))
+		stores = append(stores, f.below(dir).Path())
 	}
-	return strings.Join(stores, " and ")
+	return stores
 }
+
+// Show names the folder's stores for a message.
+func (f Folder) Show() string { return strings.Join(task.Map(f.Stores(), task.ShowFile), " and ") }

@@ -25,8 +25,7 @@ func TestKeptFilesAreLargeAboveATenthOfTheFreeSpace(t *testing.T) {
 
 func TestMeasureAsksTheDiskOfTheKeptFiles(t *testing.T) {
 	f := newFolder(t)
-	_, err := f.Keep(put(t, f.Dir, "a", "text"), User)
-	must(t, err)
+	mustKeep(t, f, "a", "text", User)
 	if got := f.Measure(); got.Files != 1 || got.Bytes != 4 || got.IsLarge {
 		t.Errorf("one small file: %+v", got)
 	}

@@ -152,7 +152,7 @@ func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
 		return done, nil
 	}
 	name := f.Name + "." + filepath.Base(s.Dir) + files.Unfinished
-	defer func() { _ = fileop.RemoveIn(root, name) }() // it is gone after the rename
+	defer func() { _ = removeDraft(root, name) }() // it is gone after the rename
 	if err := createFile(root, name, f.Data, modeOf(f)); err != nil {
 		return done, err
 	}
@@ -189,7 +189,7 @@ func createFile(root *os.Root, name string, data []byte, mode fs.FileMode) error
 	create := func() (*os.File, error) { return root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode) }
 	out, err := create()
 	if errors.Is(err, fs.ErrExist) {
-		if err := fileop.RemoveIn(root, name); err != nil {
+		if err := removeDraft(root, name); err != nil {
 			return err
 		}
 		out, err = create()
@@ -200,6 +200,9 @@ func createFile(root *os.Root, name string, data []byte, mode fs.FileMode) error
 	_, err = out.Write(data)
 	return errors.Join(err, unlessRefused(chmod(out, mode)), out.Close())
 }
+
+// removeDraft deletes a file that an attempt has begun to write, under a temporary name or in its private directory.
+func removeDraft(root *os.Root, name string) error { return fileop.RemoveIn(root, name) }
 
 // chmod restores the permissions that the umask has removed. Tests replace it.
 var chmod = (*os.File).Chmod
