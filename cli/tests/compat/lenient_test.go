@@ -36,6 +36,7 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	old.Must("submit", "--wait", "once.yaml")
 	old.Must("run", "--schedule", "1d", "--name", "refused", "typed.yaml")
 	old.Must("run", "--schedule", "1d", "--name", "table", "--csv", "rows.csv", "--", "echo", "{}")
+	old.Must("run", "--schedule", "1d", "--name", "forced", "--force", "--results", "report", "--", "sh", "-c", "echo $$ > report")
 	stop()
 
 	now := harness.NewDesk(t, "lanjobs")
@@ -52,13 +53,18 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	}
 	now.Must("schedule", "edit", "table", "--schedule", "2d")
 	now.Must("schedule", "trigger", "table", "--wait")
+	now.Must("schedule", "trigger", "forced", "--wait")
 
 	findings, _, code := now.Try("doctor")
 	if code != exit.Bad || !strings.Contains(findings, "schedule refused fails") || strings.Contains(findings, "schedule table") {
 		t.Errorf("doctor exits with %d, want 1 and a finding only for the schedule refused:\n%s", code, findings)
 	}
+	if !strings.Contains(findings, "schedule forced has --force") {
+		t.Errorf("doctor does not name the schedule that keeps all replaced files:\n%s", findings)
+	}
+	now.Must("schedule", "edit", "forced", "--keep-replaced", "30d")
 	write("typed.yaml", "name: typed\nshell: sh\nrun: if seq 3 | grep -q 2; then echo found; fi\n")
-	if findings, _, _ := now.Try("doctor"); strings.Contains(findings, "dry run") {
+	if findings, _, _ := now.Try("doctor"); strings.Contains(findings, "dry run") || strings.Contains(findings, "schedule forced") {
 		t.Errorf("after the upgrade step, doctor still says:\n%s", findings)
 	}
 
