@@ -53,6 +53,7 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	}
 	now.Must("schedule", "edit", "table", "--schedule", "2d")
 	now.Must("schedule", "trigger", "table", "--wait")
+	now.Must("schedule", "edit", "forced", "--schedule", "2d")
 	now.Must("schedule", "trigger", "forced", "--wait")
 
 	findings, _, code := now.Try("doctor")
@@ -62,7 +63,7 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	if !strings.Contains(findings, "schedule forced has --force") {
 		t.Errorf("doctor does not name the schedule that keeps all replaced files:\n%s", findings)
 	}
-	now.Must("schedule", "edit", "forced", "--keep-replaced", "30d")
+	now.Must("run", "--schedule", "1d", "--name", "forced", "--yes", "--force", "--keep-replaced", "30d", "--results", "report", "--", "sh", "-c", "echo $$ > report")
 	write("typed.yaml", "name: typed\nshell: sh\nrun: if seq 3 | grep -q 2; then echo found; fi\n")
 	if findings, _, _ := now.Try("doctor"); strings.Contains(findings, "dry run") || strings.Contains(findings, "schedule forced") {
 		t.Errorf("after the upgrade step, doctor still says:\n%s", findings)
