@@ -63,6 +63,7 @@ type world struct {
 	extra       Item  // has the Extra and the WasExtra of all items
 	plan        *Plan // of the latest run
 	ledger      *fakeLedger
+	accept      []string // the names for Line.Accept
 }
 
 type fakeJob struct {
@@ -223,8 +224,12 @@ func (w *world) sync() (Summary, error) {
 		}
 		return item
 	})
+	line.Accept = task.Map(w.accept, func(name string) File { return File{name, w.path(name)} })
+	line.Arrivals = func() []Item { return w.arrivalsSince(paths) }
 	plan, err := f.Plan(w.t.Context(), line)
-	w.must(err)
+	if err != nil {
+		return Summary{}, err
+	}
 	w.plan = plan
 	f.Expire()
 	return f.Run(w.t.Context(), plan, w, 2)
