@@ -155,7 +155,8 @@ func isWindowsPath(name string) bool {
 
 // ShowFiles names the first file, and counts the others: "scene.blend and 41 more".
 func ShowFiles(entries []File) string {
-	files := OnlyFiles(entries)
+	isEmptyFolder := func(f File) bool { return f.IsFolder() && f.Size == 0 }
+	files := slices.DeleteFunc(slices.Clone(entries), isEmptyFolder)
 	switch len(files) {
 	case 0:
 		return "no file"

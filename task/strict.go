@@ -16,7 +16,7 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
 	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
-		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsImage || st.NeedsNewResults
+		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsFiles || len(st.LiteralFiles) > 0
 	})
 }
 
@@ -34,8 +34,7 @@ func (s *Spec) Lenient() *Spec {
 		st.Strict = false
 		st.KeepsWritten = false
 		st.WorkdirIsCallers = false
-		st.GuardsImage = false
-		st.NeedsNewResults = false
+		st.GuardsFiles = false
 		st.LiteralFiles = nil
 		if terms, isDisplaced := s.Displaced[st.Name]; isDisplaced {
 			st.Retry.Attempts = terms.Attempts

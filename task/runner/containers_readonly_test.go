@@ -29,7 +29,7 @@ func newScans(t *testing.T, parent string) string {
 func guarded(workdir, text string, args ...string) *task.Spec {
 	s := inImage(script(text), args...)
 	s.Stages[0].Workdir = workdir
-	s.Stages[0].GuardsImage = true
+	s.Stages[0].GuardsFiles = true
 	return s
 }
 
@@ -62,7 +62,7 @@ func containerStaysWritable(t *testing.T, _ *podmantest.Podman) {
 	const text = "echo data >/dump.sql"
 	b, dir := newTestRunner(t), newScans(t, "/var/tmp")
 	stored := guarded(dir, text)
-	stored.Stages[0].GuardsImage = false
+	stored.Stages[0].GuardsFiles = false
 	specs := map[string]*task.Spec{"stored spec": stored, "private folder": guarded("", text), "read-only mount": guarded("", text, "-v", dir+":/in:ro")}
 	if share := newScans(t, "/var/tmp"); syscall.Mount(share, share, "", syscall.MS_BIND, "") == nil {
 		defer func() { _ = syscall.Unmount(share, syscall.MNT_DETACH) }()

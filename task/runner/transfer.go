@@ -35,7 +35,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Optional = resultPatterns(s.Stage.OptionalResults, s)
 	w.OneOf = resultLists(s)
 	w.Folders = expandFor(s, s.Stage.Results, workspace.FolderPatterns)
-	w.KeepsEmpty = s.Stage.Strict
+	w.KeepsEmpty = s.Stage.GuardsFiles
 	w.NewResults = newResults(s, stage.ItemsTravel())
 	w.Reports = resultPatterns(s.Stage.Reports, s)
 	w.CheckpointFiles = resultPatterns(s.Stage.CheckpointFiles, s)
@@ -54,7 +54,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 
 // newResults returns which results a task must write itself. itemsTravel is task.StageSpec.ItemsTravel, which the request does not tell.
 func newResults(s *preflight.Request, itemsTravel bool) workspace.NewResults {
-	if !s.Stage.NeedsNewResults {
+	if !s.Stage.GuardsFiles {
 		return workspace.NewResults{}
 	}
 	named := slices.DeleteFunc(slices.Clone(s.Stage.Results), func(pattern string) bool { return !glob.IsNamedAfterItem(pattern) })

@@ -37,7 +37,6 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	e.listed = job.Listed
 	if e.request.StandsIn() { // only its program decides its exit code
 		job.Spec.Stages[0].Strict = false
-		job.Spec.Files = task.OnlyFiles(job.Spec.Files)
 	}
 	if e.scheduling != nil { // people know the work by the name of its schedule
 		job.Spec.Name = cmp.Or(e.scheduling.Name, job.Spec.Name)

@@ -34,7 +34,7 @@ func keysOf(spec *task.Spec) map[string]string {
 		st.WorkdirMounts = nil // no key sets them
 		st.WorkdirIsCallers = false
 		st.KeepsWritten = false // it follows from other fields
-		st.GuardsImage = false  // so does this
+		st.LiteralFiles = nil   // so does this
 		return st
 	})
 	text, err := json.Marshal(plain)

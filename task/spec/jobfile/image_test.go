@@ -13,11 +13,11 @@ func TestNewStagesWithAnImageGuardIt(t *testing.T) {
 	if len(diags)+len(more) > 0 {
 		t.Fatal(diags, more)
 	}
-	if a, b := spec.Stages[0].GuardsImage, spec.Stages[1].GuardsImage; !a || b {
-		t.Errorf("got GuardsImage %t with an image and %t without, want true and false", a, b)
+	if !spec.Stages[0].GuardsFiles {
+		t.Error("a new stage lacks GuardsFiles")
 	}
-	if stored.Stages[0].GuardsImage {
-		t.Error("a lenient stage has GuardsImage, want none")
+	if stored.Stages[0].GuardsFiles {
+		t.Error("a lenient stage has GuardsFiles, want none")
 	}
 	if spec.Only(task.ForSync).Sum() != stored.Only(task.ForSync).Sum() {
 		t.Error("the digests for --sync differ, want them equal")

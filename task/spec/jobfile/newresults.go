@@ -10,13 +10,12 @@ import (
 	"lanjobs/task/spec/itemlist"
 )
 
-// requireNewResults sets NeedsNewResults for each strict stage that is sent files, and has a result that is named after its item.
-func requireNewResults(spec *task.Spec, f *file) {
+// setLiteralFiles sets LiteralFiles for each stage with GuardsFiles that is sent files, and has a result that is named after its item.
+func setLiteralFiles(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		getsFiles := len(spec.Files)+len(st.Files)+len(s.ownPatterns) > 0
-		if st.Strict && getsFiles && slices.ContainsFunc(st.RequiredResults(), glob.IsNamedAfterItem) {
-			st.NeedsNewResults = true
+		if st.GuardsFiles && getsFiles && slices.ContainsFunc(st.RequiredResults(), glob.IsNamedAfterItem) {
 			st.LiteralFiles = literalFiles(spec, f.top, s)
 		}
 	}

@@ -7,27 +7,23 @@ import (
 	"testing/fstest"
 )
 
-func TestWhichStagesNeedNewResults(t *testing.T) {
+func TestOnlyAStageThatNeedsThemListsItsLiteralFiles(t *testing.T) {
 	const named = `results: ["out/${LANJOBS_ITEM_STEM}"]`
-	const exempt = "(exempt)"
 	for keys, want := range map[string]string{
 		`files: [., "./x[1].fq"], ` + named:                        `. x\[1].fq`,
 		`files: ["{.}.srt"], ` + named:                             "${LANJOBS_ITEM_ROOT}.srt",
 		`files: [.], results: ["${LANJOBS_SHARD}.png"]`:            ".",
-		`files: [.], results: ["${LANJOBS_ITEM}"]`:                 exempt,
-		`files: [.], results: ["out/*"]`:                           exempt,
-		`files: [.], optional_results: ["${LANJOBS_ITEM_STEM}.x"]`: exempt,
-		named: exempt,
+		`files: [.], results: ["${LANJOBS_ITEM}"]`:                 "",
+		`files: [.], results: ["out/*"]`:                           "",
+		`files: [.], optional_results: ["${LANJOBS_ITEM_STEM}.x"]`: "",
+		named: "",
 	} {
 		spec, notes := said("run: x\nshards: {files: [a.fq]}\n"+strings.NewReplacer(", results", "\nresults", ", optional", "\noptional").Replace(keys), withFiles("a.fq", "a.srt", "x[1].fq"))
 		if spec == nil {
 			t.Fatalf("%s: %s", keys, notes)
 		}
-		got := exempt
-		if st := spec.Stages[0]; st.NeedsNewResults {
-			got = strings.Join(st.LiteralFiles, " ")
-		}
-		if got != want || spec.Lenient().Stages[0].NeedsNewResults {
+		got := strings.Join(spec.Stages[0].LiteralFiles, " ")
+		if got != want || spec.Lenient().Stages[0].GuardsFiles {
 			t.Errorf("%s: got the literal files %q, want %q, and no check in the lenient spec", keys, got, want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 func (b *builder) makeStrict(spec *task.Spec, s *scope, st *task.StageSpec) {
 	lenient := termsOf(st)
 	st.Strict = true
-	st.GuardsImage = get(s, "image", "") != ""
+	st.GuardsFiles = true
 	hasPrivateFolder := st.Workdir == ""
 	namesResults := len(st.Results) > 0 || s.nearest("results") != nil
 	st.KeepsWritten = hasPrivateFolder && !namesResults && !st.LeaveRunning
