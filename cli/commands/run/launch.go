@@ -130,9 +130,9 @@ func (l *launcher) notePlan(ctx context.Context, f *syncer.Folder, p *syncer.Pla
 		return
 	}
 	l.plan = p
-	if due := len(p.With(syncer.Start, syncer.Continue)); due > 0 {
-		counts := task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.With(syncer.Wait)),
-			Failed: len(p.With(syncer.Skip, syncer.Refuse))}
+	if due := len(p.StepsWith(syncer.Start, syncer.Continue)); due > 0 {
+		counts := task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.StepsWith(syncer.Wait)),
+			Failed: len(p.StepsWith(syncer.Skip, syncer.Refuse))}
 		_ = l.count(ctx, counts, f.Replaced().Count()) // these are only shown, until noteSummary replaces them
 	}
 }
@@ -147,7 +147,7 @@ func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
 	if l.plan != nil {
-		l.noteWaiting(ctx, waitingFiles(l.plan.With(syncer.Wait)))
+		l.noteWaiting(ctx, waitingFiles(l.plan.StepsWith(syncer.Wait)))
 	}
 	counts := task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}
 	if sum.IsMixed { // any result may come from the earlier inputs

@@ -145,10 +145,10 @@ func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
 		return // each run reports it
 	}
 	defer f.Close()
-	_, err = s.Line(ctx, f)
-	c := s.Compared
-	missesInputs := c.IsPartial || len(c.Unseen) > 0
-	if err == nil && !c.IsAlwaysDue && missesInputs {
+	_, err = s.Invocation(ctx, f)
+	c := s.Coverage
+	missesInputs := c.IsPartial || len(c.Untracked) > 0
+	if err == nil && !c.AlwaysRuns && missesInputs {
 		files := task.Map(task.OnlyFiles(s.Outline.AllFiles()), func(file task.File) string { return file.Name })
 		e.call.Report.Note("lanjobs: note: with --sync, this runs once, and then only after a change of %s. To run it each time, leave out --sync%s.",
 			cmp.Or(showFew(slices.Concat(c.Files, files)), "the command"), forceFor(s.Outline))

@@ -65,7 +65,7 @@ func (e *Executor) sayFailures(s *series.Series, p *syncer.Plan) {
 
 // caveatOf returns the sentence that says why "up to date" may not mean what a fresh run would give, or "".
 func caveatOf(s *series.Series, sum syncer.Summary, changed []string) string {
-	c := s.Compared
+	c := s.Coverage
 	switch {
 	case s.Rows != nil && s.Rows.OtherCopy != nil && sum.Jobs > 0:
 		other := s.Rows.OtherCopy
@@ -76,14 +76,14 @@ func caveatOf(s *series.Series, sum syncer.Summary, changed []string) string {
 		return "An input changed during this run, so the results may be out of date."
 	case sum.IsOfEarlierRun:
 		return "That was the job of an earlier run, so repeat this to see later edits, or name the inputs with --files."
-	case c.IsAlwaysDue && len(c.Unseen) > 0:
-		return "It runs each time, because lanjobs does not compare " + showFew(c.Unseen) + "."
-	case c.IsAlwaysDue:
+	case c.AlwaysRuns && len(c.Untracked) > 0:
+		return "It runs each time, because lanjobs does not compare " + showFew(c.Untracked) + "."
+	case c.AlwaysRuns:
 		return "It runs each time, because it names no input. To name some, use --files."
 	case c.IsPartial:
-		return fmt.Sprintf("Compared only %s%s; send all inputs with --files.", comparedOf(s), screen.Optional(", not %s", showFew(c.Unseen)))
+		return fmt.Sprintf("Compared only %s%s; send all inputs with --files.", comparedOf(s), screen.Optional(", not %s", showFew(c.Untracked)))
 	}
-	return screen.Optional("Not compared: %s; send inputs with --files, by their names.", showFew(c.Unseen))
+	return screen.Optional("Not compared: %s; send inputs with --files, by their names.", showFew(c.Untracked))
 }
 
 func comparedOf(s *series.Series) string {
@@ -91,7 +91,7 @@ func comparedOf(s *series.Series) string {
 	if s.IsSingle() {
 		items = "the command"
 	}
-	return items + screen.Optional(" and %s", showFew(s.Compared.Files))
+	return items + screen.Optional(" and %s", showFew(s.Coverage.Files))
 }
 
 func showFew(files []string) string {

@@ -85,15 +85,15 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 	}
 	ended := follow.Ended{State: task.ShardPending.String()}
 	if row.Output != nil {
-		if err := json.Unmarshal(row.Output.Facts, &ended); err != nil {
+		if err := json.Unmarshal(row.Output.Metadata, &ended); err != nil {
 			return fmt.Errorf("the record of --sync cannot be read: %w", err)
 		}
 	}
 	if row.Failed {
 		ended.State = task.ShardFailed.String()
 	}
-	ended.Stage, ended.Shard = p.series.Stage().Name, row.Place
-	ended.Item = p.series.Files[row.Place]
+	ended.Stage, ended.Shard = p.series.Stage().Name, row.Index
+	ended.Item = p.series.Files[row.Index]
 	if o.Table {
 		p.table.Add(p.tableRow(&ended, row))
 		return nil

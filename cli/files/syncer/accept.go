@@ -15,10 +15,10 @@ import (
 // acceptDoubts settles the doubts of the plan's steps and of some orphans, as far as Line.Accept covers them. If a name there covers no doubt, it
 // settles none and returns a usage error.
 func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
-	if len(pl.line.Accept) == 0 {
+	if len(pl.inv.Accept) == 0 {
 		return nil
 	}
-	named := newAcceptList(pl.line.Accept)
+	named := newAcceptList(pl.inv.Accept)
 	covered := map[*Step][]string{}
 	var steps []*Step
 	for _, s := range slices.Concat(pl.plan.Steps, orphans) {
@@ -41,7 +41,7 @@ func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 	for _, s := range steps {
 		pl.accept(ctx, s, covered[s])
 	}
-	pl.line.Accept = nil // a second plan of this run must not settle doubts that the user has not seen
+	pl.inv.Accept = nil // a second plan of this run must not settle doubts that the user has not seen
 	pl.owners.invalidate()
 	pl.owners.load()
 	return pl.reviewer.checkAll(ctx, steps)

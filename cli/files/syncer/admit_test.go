@@ -42,8 +42,8 @@ func workToAdmit(t *testing.T, files int) float64 {
 	b.must(err)
 	defer f.Close()
 	f.writing = func() map[string]bool { return nil }
-	line := Line{Work: "w", Items: []Item{f.RowItem("all.1", row)}, Results: func(string) ([]string, bool) { return nil, false }}
-	plan, err := f.Plan(t.Context(), line)
+	inv := Invocation{CacheKey: "w", Items: []Item{f.RowItem("all.1", row)}, Results: func(string) ([]string, bool) { return nil, false }}
+	plan, err := f.Plan(t.Context(), inv)
 	b.must(err)
 	_, err = f.Run(t.Context(), plan, b, 1)
 	b.must(err)

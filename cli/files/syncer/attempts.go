@@ -51,9 +51,9 @@ func (e *entry) parseJobField(text string) {
 	e.last = attempt{job: task.JobID(job), fence: task.Fence(fence), source: source}
 }
 
-// Attempted notes the fencing token of the attempt that an item's result or output comes from. Call it before Expect, RecordOutput and Arrived. If an
+// NoteFence notes the fencing token of the attempt that an item's result or output comes from. Call it before Expect, RecordOutput and Arrived. If an
 // item gets parts of two attempts, the lower token is kept, so that the later attempt is fetched again in full.
-func (d *Delivery) Attempted(item string, fence task.Fence) {
+func (d *Delivery) NoteFence(item string, fence task.Fence) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if earlier := d.fences[item]; earlier == 0 || fence < earlier {
@@ -69,9 +69,9 @@ func (d *Delivery) stopAwaiting(item string, e *entry) {
 
 // jobNote is what the manifest stores about a job, so that a later run can tell whether the job's retries are usable.
 type jobNote struct {
-	work    string // Line.Work of its entries
-	inputs  string // the result of jobInputs when the note was made
-	version string // from Ledger.Versions, at the last comparison; "" before the first
+	cacheKey string // Line.Work of its entries
+	inputs   string // the result of jobInputs when the note was made
+	version  string // from Ledger.Versions, at the last comparison; "" before the first
 }
 
 // jobNotePrefix begins the path of the entry that stores a jobNote. That entry has the state stateWork, so no release takes it for a source.
@@ -79,18 +79,18 @@ const jobNotePrefix = "job "
 
 // noteOf returns the stored note of a job, and whether there is one.
 func (r *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
-	e := r.lookup(jobNotePrefix+string(job), stateWork)
+	e := r.lookup(jobNotePrefix+string(job), stateMeta)
 	if e == nil {
 		return note, false
 	}
-	_, _ = fmt.Sscan(e.note, &note.work, &note.inputs, &note.version) // the version may be missing
+	_, _ = fmt.Sscan(e.note, &note.cacheKey, &note.inputs, &note.version) // the version may be missing
 	return note, true
 }
 
 // putNote stores the note of a job.
 func (r *manifest) putNote(job task.JobID, note jobNote) {
-	text := strings.Join([]string{note.work, note.inputs, note.version}, " ")
-	r.put(entry{path: jobNotePrefix + string(job), state: stateWork, note: text})
+	text := strings.Join([]string{note.cacheKey, note.inputs, note.version}, " ")
+	r.put(entry{path: jobNotePrefix + string(job), state: stateMeta, note: text})
 }
 
 // forgetVersion makes the next checkRetries compare a job again, even if the job has not changed.
@@ -103,7 +103,7 @@ func (r *manifest) forgetVersion(job task.JobID) {
 
 // notedJob returns the id of the job if the entry stores a jobNote, and "" otherwise.
 func (e *entry) notedJob() task.JobID {
-	if e.state != stateWork {
+	if e.state != stateMeta {
 		return ""
 	}
 	if job, isNote := strings.CutPrefix(e.path, jobNotePrefix); isNote {
@@ -150,21 +150,21 @@ func (r *manifest) dropUnusedNotes() {
 
 // noteJob stores a jobNote for a job that has none, so that checkRetries follows the job. work is the entry.work of one of its items. If the ledger
 // cannot describe the job, no note is stored.
-func (r *syncRun) noteJob(ctx context.Context, job task.JobID, work string) {
-	if _, exists := r.manifest.noteOf(job); exists || r.line.Ledger == nil {
+func (r *syncRun) noteJob(ctx context.Context, job task.JobID, cacheKey string) {
+	if _, exists := r.manifest.noteOf(job); exists || r.inv.Ledger == nil {
 		return
 	}
-	if inputs, err := r.line.jobInputs(ctx, job); err == nil {
-		r.manifest.putNote(job, jobNote{work: withoutExtra(work), inputs: inputs})
+	if inputs, err := r.inv.jobInputs(ctx, job); err == nil {
+		r.manifest.putNote(job, jobNote{cacheKey: baseKey(cacheKey), inputs: inputs})
 	}
 }
 
 // jobInputs returns a digest of the inputs that all tasks of a job would get now: the job's work in the ledger, and the stamps of the watched files.
-func (l *Line) jobInputs(ctx context.Context, job task.JobID) (string, error) {
-	work, err := l.Ledger.Work(ctx, job)
+func (l *Invocation) jobInputs(ctx context.Context, job task.JobID) (string, error) {
+	cacheKey, err := l.Ledger.JobDigest(ctx, job)
 	watched := task.Map(l.Watched, func(file File) Stamp {
 		stamp, _ := StampOf(file.Path) // a file that is gone has none
 		return stamp
 	})
-	return Digest(fmt.Sprint(work, watched)), err
+	return Digest(fmt.Sprint(cacheKey, watched)), err
 }

@@ -11,7 +11,7 @@ func (pl *planner) resolveCollisions() {
 	if len(pl.plan.Steps) == 0 {
 		return
 	}
-	isItem := pl.paths.itemPaths(pl.line)
+	isItem := pl.paths.itemPaths(pl.inv)
 	expectedBy := pl.stepsByExistingResult()
 	claimedBy := newPathMap[*Step](pl.paths.pathMatcher)
 	for _, s := range pl.plan.Steps {

@@ -25,20 +25,20 @@ const (
 
 // facts is the input of decide: how an item's files compare with its entry in the manifest.
 type facts struct {
-	state                state
-	sameSource, sameWork bool // as in the manifest
-	hasJob               bool
-	isReopened           bool // a retry in that job has succeeded
-	isRow                bool
-	alreadyApplied       bool // the source's content is the result of this work in place
-	complete             bool // all results exist
-	redo                 bool // its results are in doubt, and are to be made again
-	lacksOutput          bool // the output of all rows is to be printed, and this row's is not fully cached
-	isAlwaysDue          bool // as in Line
-	inputsUncertain      bool // its task may have read other inputs than the manifest says
-	wasMadeOutside       bool // a job that the manifest does not know has made a result
-	isUnvouched          bool // its results exist, but nothing shows that they are whole
-	results              []destination
+	state               state
+	sameSource, sameKey bool // as in the manifest
+	hasJob              bool
+	isReopened          bool // a retry in that job has succeeded
+	isRow               bool
+	alreadyApplied      bool // the source's content is the result of this work in place
+	complete            bool // all results exist
+	redo                bool // its results are in doubt, and are to be made again
+	lacksOutput         bool // the output of all rows is to be printed, and this row's is not fully cached
+	alwaysRuns          bool // as in Line
+	inputsUncertain     bool // its task may have read other inputs than the manifest says
+	hasExternalResult   bool // a job that the manifest does not know has made a result
+	isUnvouched         bool // its results exist, but nothing shows that they are whole
+	results             []destination
 }
 
 // destination describes the path of an expected result, and the file that is there now, if any.
@@ -52,15 +52,15 @@ type destination struct {
 	fresh    bool   // the file is at least as new as the inputs
 }
 
-// reasonWorkChanged is the reason shown for an item whose work digest differs from the recorded one.
-const reasonWorkChanged = "the command, a parameter or a sent file has changed"
+// reasonKeyChanged is the reason shown for an item whose work digest differs from the recorded one.
+const reasonKeyChanged = "the command, a parameter or a sent file has changed"
 
 // reasonUnvouched is the reason shown for an item with facts.isUnvouched.
 const reasonUnvouched = "its result exists, but lanjobs has no record of making it, so it may be incomplete. To make it again, add --force"
 
 // decide returns the action for an item, and the reason to show to the user. It is a pure function.
 func decide(x facts, force, retryFailed bool) (Action, string) {
-	same := x.sameSource && x.sameWork
+	same := x.sameSource && x.sameKey
 	unrecorded := x.state == stateNew || x.state == stateFailed && same // lanjobs retry may have fetched the results
 	adoptable := x.complete && !slices.ContainsFunc(x.results, func(r destination) bool { return r.origin != foreign || !r.fresh })
 	switch {
@@ -68,7 +68,7 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		return Continue, "a retry of its task has succeeded"
 	case same && x.hasJob:
 		return Continue, "an earlier run has started it"
-	case x.redo, x.isAlwaysDue:
+	case x.redo, x.alwaysRuns:
 	case same && x.state == stateDone && x.complete && !x.lacksOutput, x.alreadyApplied:
 		return Keep, ""
 	case unrecorded && adoptable && !x.lacksOutput && !x.isUnvouched:
@@ -86,9 +86,9 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 	switch {
 	case x.redo:
 		return Start, "its result is in doubt"
-	case x.isAlwaysDue:
+	case x.alwaysRuns:
 		return Start, "its inputs are not known"
-	case x.wasMadeOutside:
+	case x.hasExternalResult:
 		return Start, "an earlier job has made its result with another command or from other inputs, or has left it in doubt"
 	case x.isUnvouched:
 		return Start, "lanjobs has no record of making its result"
@@ -100,8 +100,8 @@ func decide(x facts, force, retryFailed bool) (Action, string) {
 		return Start, "one of its files has changed"
 	case !x.sameSource:
 		return Start, "it has changed"
-	case !x.sameWork:
-		return Start, reasonWorkChanged
+	case !x.sameKey:
+		return Start, reasonKeyChanged
 	case x.state == stateFailed:
 		return Start, "it has failed before"
 	case x.state == stateDone && x.complete:

@@ -115,7 +115,7 @@ func TestKeptFileIsASourceOnlyIfTheLineNamesItsFolder(t *testing.T) {
 	none := func(string) ([]string, bool) { return nil, false }
 	items := []Item{{Name: "b.src", Path: w.path(replaced.DirName + "/b.src")}}
 	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(replaced.DirName): Start} {
-		plan, err := f.Plan(t.Context(), Line{Dirs: []string{dir}, Items: items, Results: none})
+		plan, err := f.Plan(t.Context(), Invocation{Dirs: []string{dir}, Items: items, Results: none})
 		w.must(err)
 		if s := plan.Steps[0]; s.Action != want || s.Why == "" {
 			t.Errorf("from %s: %+v", dir, s)

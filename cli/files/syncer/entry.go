@@ -30,7 +30,7 @@ const (
 	stateFailed state = "failed" // its task has failed
 	stateShared state = "shared" // not a source: the cached checksum of a file that all tasks get
 	stateFolder state = "folder" // not a source: a folder of sources; note has its inode, and work the inode of its parent
-	stateWork   state = "work"   // not a source: path is a Line.Work and note its Line.Unnamed; undo.go and attempts.go use this state too
+	stateMeta   state = "work"   // not a source: path is a Line.Work and note its Line.Unnamed; undo.go and attempts.go use this state too
 
 	stateEmptyFolders state = "empty-folders" // not a source: note lists the empty folders among the results of one (emptyfolders.go)
 
@@ -65,11 +65,11 @@ func (c snapshot) wasAdopted() bool { return c.sum == "" || c.Modified != 0 }
 type entry struct {
 	snapshot
 	state       state
-	work        string          // the work digest that the source was submitted or adopted with; see Item.workKey
+	cacheKey    string          // the work digest that the source was submitted or adopted with; see Item.workKey
 	job         task.JobID      // the job whose results are awaited
 	last        attempt         // valid only while job is empty
 	note        string          // the digest of the last reported failure, an encoded verdict, or a watch.note
-	appliedWork []string        // after work in place: the digests of all work that has led to the new content
+	appliedKeys []string        // after work in place: the digests of all work that has led to the new content
 	results     []snapshot      // adopted, or made from the content that has the entry's checksum
 	oldResults  []snapshot      // results of an earlier content that may still be in the folder
 	stopped     task.StopReason // why the task was told to stop before it succeeded; its results may be incomplete
@@ -79,12 +79,12 @@ type entry struct {
 
 // isSource reports whether the entry describes an item, and is not a bookkeeping entry.
 func (e *entry) isSource() bool {
-	return e.state != stateShared && e.state != stateFolder && e.state != stateWork && e.state != stateEmptyFolders && !e.state.isInputNote()
+	return e.state != stateShared && e.state != stateFolder && e.state != stateMeta && e.state != stateEmptyFolders && !e.state.isInputNote()
 }
 
 // isDeletion reports whether the entry is a tombstone or holds no information. Writing such an entry deletes the one with the same key.
 func (e *entry) isDeletion() bool {
-	if e.state.isInputNote() || e.state == stateWork || e.state == stateEmptyFolders {
+	if e.state.isInputNote() || e.state == stateMeta || e.state == stateEmptyFolders {
 		return e.note == tombstone
 	}
 	return e.state == stateNew && e.note == "" && len(e.results)+len(e.oldResults) == 0
@@ -132,7 +132,7 @@ func (e *entry) appliedField() string {
 	if e.stopped != "" {
 		return stoppedPrefix + url.QueryEscape(string(e.stopped))
 	}
-	return strings.Join(e.appliedWork, ",")
+	return strings.Join(e.appliedKeys, ",")
 }
 
 // parseAppliedField is the inverse of appliedField.
@@ -141,7 +141,7 @@ func (e *entry) parseAppliedField(text string) {
 		reason, _ := url.QueryUnescape(escaped) // the line has its checksum
 		e.stopped = task.StopReason(reason)
 	} else if text != "" {
-		e.appliedWork = strings.Split(text, ",")
+		e.appliedKeys = strings.Split(text, ",")
 	}
 }
 
@@ -149,7 +149,7 @@ func (e *entry) parseAppliedField(text string) {
 func (e *entry) appendLine(out []byte) []byte {
 	const usualLength = 256
 	line := make([]byte, 0, usualLength)
-	for _, field := range []string{string(e.state), e.work, e.jobField(), e.note, e.appliedField()} {
+	for _, field := range []string{string(e.state), e.cacheKey, e.jobField(), e.note, e.appliedField()} {
 		line = append(append(line, field...), '\t')
 	}
 	line = strconv.AppendInt(line, int64(len(e.results)), 10)
@@ -200,7 +200,7 @@ func parseLine(line []byte) *entry {
 		valid = valid && err == nil
 		return snapshot{path, Stamp{number(f[2]), number(f[3]), number(f[4])}, task.Sum(f[1])}
 	}
-	e := &entry{snapshot: parse(fields[headFields:]), state: state(fields[0]), work: fields[1], note: fields[3]}
+	e := &entry{snapshot: parse(fields[headFields:]), state: state(fields[0]), cacheKey: fields[1], note: fields[3]}
 	e.parseJobField(fields[2])
 	e.parseAppliedField(fields[4])
 	for f := range slices.Chunk(fields[headFields+contentFields:], contentFields) {

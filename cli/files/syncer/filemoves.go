@@ -34,12 +34,12 @@ func (m *mover) followFiles(ctx context.Context) {
 			continue
 		}
 		t := &entrySearch{mover: m, item: item, own: own, source: source}
-		t.expected, t.complete = m.paths.expectedResults(m.line, item)
+		t.expected, t.complete = m.paths.expectedResults(m.inv, item)
 		if item.Row != nil { // it has the same path in every manifest
-			t.fromOtherLines(ctx)
+			t.fromOtherManifests(ctx)
 			continue
 		}
-		if t.fromCopy() || t.fromOwners(ctx) || t.fromOtherLines(ctx) {
+		if t.fromCopy() || t.fromOwners(ctx) || t.fromOtherManifests(ctx) {
 			continue
 		}
 		results := t.existingResults()
@@ -50,7 +50,7 @@ func (m *mover) followFiles(ctx context.Context) {
 			done = newDoneIndex(before)
 		}
 		if !t.complete || !t.fromRenamed(ctx, done, results) {
-			t.claimOutdated(ctx, done, results)
+			t.claimStaleResults(ctx, done, results)
 		}
 	}
 }
@@ -119,15 +119,15 @@ func (t *entrySearch) fromOwners(ctx context.Context) bool {
 	return false
 }
 
-// fromOtherLines tries to reuse the entry that another command line's manifest has for the item's path, and reports whether it succeeded. It works
+// fromOtherManifests tries to reuse the entry that another command line's manifest has for the item's path, and reports whether it succeeded. It works
 // without knowing the result paths.
-func (t *entrySearch) fromOtherLines(ctx context.Context) bool {
+func (t *entrySearch) fromOtherManifests(ctx context.Context) bool {
 	for _, other := range t.owners.others {
 		e := other.entries[t.own.path]
 		if e == nil {
 			continue
 		}
-		wasOurs := other.path == t.store.formerManifest && t.own.state == stateNew && t.owners.isSameWork(t.line, t.item, e.work)
+		wasOurs := other.path == t.store.formerManifest && t.own.state == stateNew && t.owners.matchesCacheKey(t.inv, t.item, e.cacheKey)
 		if wasOurs {
 			t.manifest.put(*e)
 			t.changed = true
@@ -158,13 +158,13 @@ func (t *entrySearch) tryReuse(ctx context.Context, e *entry) bool {
 // with outdated work will do too, because it tells whose results are in the way.
 func (t *entrySearch) mayReuse(e *entry) bool {
 	_, inPlace := e.inPlaceResult()
-	isOurLine := t.manifest.entries[e.path] == e
-	isOwnEntry := isOurLine && e.path == t.own.path
-	if e.state != stateDone || inPlace || isOwnEntry || t.store.lacksOutput(t.line, e) {
+	isInOurManifest := t.manifest.entries[e.path] == e
+	isOwnEntry := isInOurManifest && e.path == t.own.path
+	if e.state != stateDone || inPlace || isOwnEntry || t.store.lacksOutput(t.inv, e) {
 		return false
 	}
-	sameWork := t.owners.isSameWork(t.line, t.item, e.work)
-	return sameWork || isOurLine && t.own.state == stateNew
+	sameKey := t.owners.matchesCacheKey(t.inv, t.item, e.cacheKey)
+	return sameKey || isInOurManifest && t.own.state == stateNew
 }
 
 // isSourceOf reports whether the item's file is the source that e describes. If e belongs to another current item, only the same file or an equal
@@ -239,9 +239,9 @@ func (done *doneIndex) addResult(r snapshot) {
 	done.results[r.Size][r.sum] = true
 }
 
-// claimOutdated records as old results of the item those files whose checksum is that of a known result. They were moved along with a source that has
+// claimStaleResults records as old results of the item those files whose checksum is that of a known result. They were moved along with a source that has
 // also changed, and would otherwise count as the user's files, and be adopted or in the way.
-func (t *entrySearch) claimOutdated(ctx context.Context, done *doneIndex, files []*file) {
+func (t *entrySearch) claimStaleResults(ctx context.Context, done *doneIndex, files []*file) {
 	for _, there := range files {
 		sums := done.results[there.Size]
 		if len(sums) == 0 || !sums[there.checksum(ctx)] {
@@ -294,7 +294,7 @@ func (t *entrySearch) renamedResults(ctx context.Context, e *entry, files []*fil
 // reuse gives the item a finished entry that is copied from e, with the given results. It deletes e if that is in this manifest, is no longer an
 // item, and has no other result left on disk.
 func (t *entrySearch) reuse(e *entry, results []snapshot) {
-	taken := entry{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum, state: stateDone, work: e.work, output: e.output}
+	taken := entry{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum, state: stateDone, cacheKey: e.cacheKey, output: e.output}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
 	taken.results = task.Map(results, t.scanner.tagResult)

@@ -36,7 +36,7 @@ func (c allAtOnce) Collect(ctx context.Context, id task.JobID, d *Delivery) erro
 		c.must(fsync.Contents(file))
 		c.must(file.Close())
 	}
-	c.must(d.Arrived(items))
+	c.must(d.Commit(items))
 	c.flushed("arriving", 2) // the names, and then the manifest, which may be on another drive
 	for _, item := range items {
 		if !c.mac.Survives(results[item][0].Path) {
@@ -56,20 +56,20 @@ func TestMacFlushesNoMoreOftenForManyResults(t *testing.T) {
 	tier.Slow(t)
 	w := newWorld(t)
 	w.cfg.Sources = []Pattern{{w.in, "*.src"}}
-	line := Line{Work: w.work, Dirs: []string{w.in}, Results: func(string) ([]string, bool) { return nil, false }}
+	inv := Invocation{CacheKey: w.work, Dirs: []string{w.in}, Results: func(string) ([]string, bool) { return nil, false }}
 	for i := range 300 {
 		name := fmt.Sprint(i, ".src")
 		w.write(name, name)
-		line.Items = append(line.Items, Item{Name: name, Path: w.path(name)})
+		inv.Items = append(inv.Items, Item{Name: name, Path: w.path(name)})
 	}
 	cluster := allAtOnce{w, fsynctest.Use(t)}
 	f, err := Open(t.Context(), w.cfg)
 	w.must(err)
 	defer f.Close()
 	f.writing = func() map[string]bool { return nil }
-	plan, err := f.Plan(t.Context(), line)
+	plan, err := f.Plan(t.Context(), inv)
 	w.must(err)
-	if got, err := f.Run(t.Context(), plan, cluster, len(line.Items)); err != nil || got.Made != len(line.Items) {
+	if got, err := f.Run(t.Context(), plan, cluster, len(inv.Items)); err != nil || got.Made != len(inv.Items) {
 		t.Errorf("%+v: %v", got, err)
 	}
 }

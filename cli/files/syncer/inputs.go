@@ -20,12 +20,12 @@ type Inputs struct {
 	Sums    map[string]task.Sum
 	// Own names files that the command line itself makes or uses, and that are no inputs: its results, its reports and its list.
 	Own []string
-	// Printed lists the files that this run's output is redirected to, or that hold the output of an earlier run.
-	Printed []Output
+	// OutputFiles lists the files that this run's output is redirected to, or that hold the output of an earlier run.
+	OutputFiles []OutputFile
 }
 
-// Output is a file that has the output of a command, or one of its reports.
-type Output struct {
+// OutputFile is a file that has the output of a command, or one of its reports.
+type OutputFile struct {
 	Name string
 	Sum  task.Sum // "" for a log, and while it is being written
 }
@@ -36,7 +36,7 @@ const anyCommand = ""
 
 // appliesTo reports whether a bookkeeping entry belongs to the command with this digest, or to anyCommand. It returns false for nil.
 func (e *entry) appliesTo(command string) bool {
-	return e != nil && (e.work == command || e.work == anyCommand)
+	return e != nil && (e.cacheKey == command || e.cacheKey == anyCommand)
 }
 
 // InputNotes tracks, in the manifest, which of the files that all tasks get are real inputs and which are the command line's own output.
@@ -48,48 +48,48 @@ type InputNotes struct {
 
 // OutputAt reports whether the file with this name and checksum is recorded as output of command. The Output has no Sum if the file is known by its
 // name alone, as a log is.
-func (n *InputNotes) OutputAt(command, name string, sum task.Sum) (Output, bool) {
+func (n *InputNotes) OutputAt(command, name string, sum task.Sum) (OutputFile, bool) {
 	e := n.store.manifest.lookup(name, statePrinted)
 	switch {
-	case e.appliesTo(command) && e.note == "" && e.work != anyCommand:
-		return Output{Name: name}, true
+	case e.appliesTo(command) && e.note == "" && e.cacheKey != anyCommand:
+		return OutputFile{Name: name}, true
 	case e.appliesTo(command) && (e.note == "" || e.note == string(sum)), n.store.manifest.lookup(string(sum), stateTable).appliesTo(command):
-		return Output{name, sum}, true
+		return OutputFile{name, sum}, true
 	}
-	return Output{}, false
+	return OutputFile{}, false
 }
 
 // IsReport reports whether a report was delivered under this file name, and whether that file was an input before.
 func (n *InputNotes) IsReport(name string) (is, wasInput bool) {
 	e := n.store.manifest.lookup(name, statePrinted)
-	is = e != nil && e.work == anyCommand && e.note != ""
+	is = e != nil && e.cacheKey == anyCommand && e.note != ""
 	return is, is && e.sum != ""
 }
 
 // NoteOutput records that a file holds output of command. If the file was an input until now, DigestOf keeps using its last checksum as an input,
 // because dropping it would change the digest.
-func (n *InputNotes) NoteOutput(command string, out Output) {
-	e := entry{path: out.Name, state: statePrinted, work: command, note: string(out.Sum)}
+func (n *InputNotes) NoteOutput(command string, out OutputFile) {
+	e := entry{path: out.Name, state: statePrinted, cacheKey: command, note: string(out.Sum)}
 	old := n.store.manifest.lookup(out.Name, statePrinted)
 	if old.appliesTo(command) || old != nil && command == anyCommand {
 		e.sum = old.sum
 	}
-	if old != nil && old.work == anyCommand && out.Sum != "" {
-		e.work = anyCommand
+	if old != nil && old.cacheKey == anyCommand && out.Sum != "" {
+		e.cacheKey = anyCommand
 	}
 	if input := n.store.manifest.lookup(out.Name, stateInput); input.appliesTo(command) || input != nil && command == anyCommand {
 		e.sum = input.sum
 	}
-	if old == nil || old.work != e.work || old.note != e.note || old.sum != e.sum {
+	if old == nil || old.cacheKey != e.cacheKey || old.note != e.note || old.sum != e.sum {
 		n.store.manifest.put(e)
 	}
 }
 
-// NotePrinted records the checksum of a table that command has printed, unless table is "", and saves the manifest. Only tables are recognised by
+// NoteTable records the checksum of a table that command has printed, unless table is "", and saves the manifest. Only tables are recognised by
 // their content, because other output may equal an input by chance.
-func (n *InputNotes) NotePrinted(command string, table task.Sum) error {
+func (n *InputNotes) NoteTable(command string, table task.Sum) error {
 	if table != "" && !n.store.manifest.lookup(string(table), stateTable).appliesTo(command) {
-		n.store.manifest.put(entry{path: string(table), state: stateTable, work: command})
+		n.store.manifest.put(entry{path: string(table), state: stateTable, cacheKey: command})
 	}
 	return n.store.save()
 }
@@ -116,7 +116,7 @@ func (n *InputNotes) SharedSum(ctx context.Context, path string) (task.Sum, erro
 // DigestOf stores in the manifest which input files all rows share, and returns a digest of their checksums. A change of that digest makes all
 // rows out of date. A former input that has become an output of the command keeps its last checksum in the digest, so it changes nothing.
 func (n *InputNotes) DigestOf(in Inputs) string {
-	for _, out := range in.Printed {
+	for _, out := range in.OutputFiles {
 		n.NoteOutput(in.Command, out)
 	}
 	for _, name := range in.Own {
@@ -143,7 +143,7 @@ func (n *InputNotes) DigestOf(in Inputs) string {
 	for name, sum := range in.Sums {
 		sums[name] = sum
 		if old := n.store.manifest.lookup(name, stateInput); !old.appliesTo(in.Command) || old.sum != sum {
-			n.store.manifest.put(entry{path: name, sum: sum, state: stateInput, work: in.Command})
+			n.store.manifest.put(entry{path: name, sum: sum, state: stateInput, cacheKey: in.Command})
 		}
 	}
 	var text []byte

@@ -27,8 +27,8 @@ func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {
 	}
 	first := digest(Inputs{Sums: sums{"fit.py": "1", "out.csv": "2", "a.out": "3"}})
 	for _, in := range []Inputs{
-		{Sums: sums{"fit.py": "1", "a.out": "3"}, Printed: []Output{{Name: "out.csv"}}},
-		{Sums: sums{"fit.py": "1"}, Own: []string{"a.out", "b.out"}, Printed: []Output{{Name: "new.csv"}}},
+		{Sums: sums{"fit.py": "1", "a.out": "3"}, OutputFiles: []OutputFile{{Name: "out.csv"}}},
+		{Sums: sums{"fit.py": "1"}, Own: []string{"a.out", "b.out"}, OutputFiles: []OutputFile{{Name: "new.csv"}}},
 		{Sums: sums{"fit.py": "1"}},
 	} {
 		if digest(in) != first {
@@ -43,11 +43,11 @@ func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {
 func TestOnlyTheSameCommandsOwnOutputIsLeftOut(t *testing.T) {
 	w := newWorld(t)
 	w.inRun(func(f *Folder) {
-		f.Inputs.NoteOutput("prep", Output{"new.dat", "1"})
-		f.Inputs.NoteOutput("prep", Output{Name: "log"})
-		f.Inputs.NoteOutput(anyCommand, Output{"report", "2"})
+		f.Inputs.NoteOutput("prep", OutputFile{"new.dat", "1"})
+		f.Inputs.NoteOutput("prep", OutputFile{Name: "log"})
+		f.Inputs.NoteOutput(anyCommand, OutputFile{"report", "2"})
 		f.store.manifest.put(entry{path: "of-0.8.0", state: statePrinted})
-		w.must(f.Inputs.NotePrinted("prep", "3"))
+		w.must(f.Inputs.NoteTable("prep", "3"))
 	})
 	for _, c := range []struct {
 		command, name string

@@ -12,10 +12,10 @@ func (r *syncRun) deferLateChanges(ctx context.Context, p *Plan) {
 	}
 	defer r.scanner.beginScan()()
 	if r.cfg.HasRows {
-		r.scanner.indexRows(r.line)
+		r.scanner.indexRows(r.inv)
 	}
 	planned := p.stepsBySource()
-	for _, item := range r.line.Items {
+	for _, item := range r.inv.Items {
 		path := r.paths.rel(item.Path)
 		s := planned[path]
 		countsAsDone := s == nil || s.Action == Keep || s.Action == Adopt || s.Action == Question || r.made[path]
@@ -29,10 +29,10 @@ func (r *syncRun) deferLateChanges(ctx context.Context, p *Plan) {
 		}
 		s.Action, s.Why = Wait, s.subject()+" changed during this run"
 	}
-	if r.line.Arrivals == nil {
+	if r.inv.NewSources == nil {
 		return
 	}
-	for _, item := range r.line.Arrivals() {
+	for _, item := range r.inv.NewSources() {
 		path := r.paths.rel(item.Path)
 		if !r.owners.isOwnResult(path) {
 			p.Steps = append(p.Steps, &Step{Item: item, Action: Wait, Why: "it arrived during this run", source: snapshot{path: path}})

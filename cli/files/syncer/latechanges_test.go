@@ -54,12 +54,12 @@ func TestRunWithoutJobsDoesNotListAgain(t *testing.T) {
 	f, err := Open(t.Context(), w.cfg)
 	w.must(err)
 	defer f.Close()
-	line := Line{Work: w.work, Items: []Item{{Name: "a.src", Path: w.path("a.src")}}}
-	line.Arrivals = func() []Item {
+	inv := Invocation{CacheKey: w.work, Items: []Item{{Name: "a.src", Path: w.path("a.src")}}}
+	inv.NewSources = func() []Item {
 		t.Error("the sources were listed again")
 		return nil
 	}
-	plan, err := f.Plan(t.Context(), line)
+	plan, err := f.Plan(t.Context(), inv)
 	w.must(err)
 	_, err = f.Run(t.Context(), plan, w, 1)
 	w.must(err)

@@ -13,29 +13,29 @@ type Item struct {
 	Name string // the file's name in the job, or the id of a row
 	Path string
 	Row  *Row // nil for a file
-	// Extra is the Digest of further files that only this item's task gets, or "". Like Line.Work, a change of Extra outdates the results.
-	Extra string
+	// ExtraDigest is the Digest of further files that only this item's task gets, or "". Like Line.Work, a change of Extra outdates the results.
+	ExtraDigest string
 	// WasExtra, if set, reports whether extra, in the format of an earlier release, describes the same files as Extra. It may be slow.
-	WasExtra func(extra string) bool
-	Lack     string // a message that names a missing input of the item, or ""
+	MatchesLegacyExtra func(extra string) bool
+	MissingInput       string // a message that names a missing input of the item, or ""
 }
 
-// Line describes one `run --sync` command line: its items, the digest of its work, and callbacks for what this package cannot know.
-type Line struct {
-	Work string // the cache key: a Digest of all that results depend on, besides their sources
-	// Unnamed is like Work, but without the names of the folders of sources and results. It may be empty.
-	Unnamed    string
-	Dirs       []string // the folders in which the search for items starts
-	Items      []Item
-	Unreadable []Item // the files and folders among the sources that could not be searched
+// Invocation describes one `run --sync` command line: its items, the digest of its work, and callbacks for what this package cannot know.
+type Invocation struct {
+	CacheKey string // the cache key: a Digest of all that results depend on, besides their sources
+	// KeyWithoutDirs is like Work, but without the names of the folders of sources and results. It may be empty.
+	KeyWithoutDirs string
+	Dirs           []string // the folders in which the search for items starts
+	Items          []Item
+	Unreadable     []Item // the files and folders among the sources that could not be searched
 	// Arrivals, if set, lists the sources again, and returns those that are not among Items.
-	Arrivals func() []Item
+	NewSources func() []Item
 	// Accept lists the files and folders whose doubts the user settles (--accept). Plan fails if one of them has no doubt.
 	Accept []File
 	// Results returns the paths of an item's results as far as they are known before the work, and whether all of them exist.
 	Results func(item string) (paths []string, complete bool)
 	// Divide, if set, partitions the names of the items that run into jobs.
-	Divide func(items []string) [][]string
+	Partition func(items []string) [][]string
 	// Checker, if set, says whether results are whole. Without one, only an empty result is in doubt.
 	Checker Checker
 	// KindOf, if set, returns the same text for the paths of results that are alike, such as the logs of all items. It must be safe for concurrent use.
@@ -45,15 +45,15 @@ type Line struct {
 
 	// MadeOutside, if set, describes the file at path, a result path of item, if a job has made that file, and returns nil otherwise. It may return
 	// nil for a file with the checksum except.
-	MadeOutside func(ctx context.Context, item Item, path string, except task.Sum) *Outside
+	FindExternal func(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult
 	// Ledger, if set, tells which tasks were retried.
 	Ledger Ledger
 	// ReceiptAt, if set, returns the receipt of the file that lanjobs has last delivered to a path.
 	ReceiptAt func(path string) Receipt
 	// IsShared, if set, reports whether all tasks get the file at a path.
 	IsShared func(path string) bool
-	// WritesMore means that even a failed task may change the folder, because the command line has reports or names a folder.
-	WritesMore bool
+	// HasSideEffects means that even a failed task may change the folder, because the command line has reports or names a folder.
+	HasSideEffects bool
 
 	// The next fields are for rows.
 	Watched []File // the files that all tasks read from the folder
@@ -61,9 +61,9 @@ type Line struct {
 	MayBeOutputs map[string]task.Sum
 	// Overwritable has the checksums of the results that are sent to all tasks too, by their paths.
 	Overwritable  map[string]task.Sum
-	IsAlwaysDue   bool  // the inputs are unknown, so no item is ever up to date
+	AlwaysRuns    bool  // the inputs are unknown, so no item is ever up to date
 	RunsElsewhere bool  // tasks read other copies of the inputs, so their output is not recorded as up to date
-	Newest        int64 // the latest mtime of the files that all rows get; an older result is not adopted
+	NewestInput   int64 // the latest mtime of the files that all rows get; an older result is not adopted
 	// Printer, if set, gets the output of all rows, cached and new. A row is then up to date only if its whole output is cached.
 	Printer Printer
 
@@ -73,23 +73,23 @@ type Line struct {
 // isReadDirectly reports whether the item's task reads the user's own file by its absolute path, instead of a copy.
 func (i Item) isReadDirectly() bool { return i.Row == nil && filepath.IsAbs(i.Name) }
 
-// workKey returns the value of entry.work for this item: work, which is a Line.Work, followed by the item's Extra if it has one.
-func (i Item) workKey(work string) string {
-	if i.Extra == "" {
-		return work
+// itemKey returns the value of entry.work for this item: work, which is a Line.Work, followed by the item's Extra if it has one.
+func (i Item) itemKey(cacheKey string) string {
+	if i.ExtraDigest == "" {
+		return cacheKey
 	}
-	return work + extraSeparator + i.Extra
+	return cacheKey + extraSeparator + i.ExtraDigest
 }
 
-// HasExtra reports whether extra, as stored in the manifest, matches the item's Extra in the current format or in an earlier one.
-func (i Item) HasExtra(extra string) bool {
-	return extra == i.Extra || i.WasExtra != nil && i.WasExtra(extra)
+// MatchesExtra reports whether extra, as stored in the manifest, matches the item's Extra in the current format or in an earlier one.
+func (i Item) MatchesExtra(extra string) bool {
+	return extra == i.ExtraDigest || i.MatchesLegacyExtra != nil && i.MatchesLegacyExtra(extra)
 }
 
 const extraSeparator = "+"
 
-// withoutExtra strips the Item.Extra from a value of entry.work, and returns the Line.Work.
-func withoutExtra(work string) string {
-	work, _, _ = strings.Cut(work, extraSeparator)
-	return work
+// baseKey strips the Item.Extra from a value of entry.work, and returns the Line.Work.
+func baseKey(cacheKey string) string {
+	cacheKey, _, _ = strings.Cut(cacheKey, extraSeparator)
+	return cacheKey
 }

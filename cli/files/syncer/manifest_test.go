@@ -9,8 +9,8 @@ import (
 // Users have such files, so testdata/record-1 never changes.
 func TestManifestOfVersion1Opens(t *testing.T) {
 	want := []entry{
-		{snapshot: snapshot{"../in/a\t\n\"é\xff.png", Stamp{1, -2, 3}, "aa"}, state: stateDone, work: "w", results: []snapshot{{"a.txt", Stamp{4, 5, 6}, "bb"}}},
-		{path: "b", state: stateSent, work: "w", job: "j1", appliedWork: []string{"v", "w"}, results: []snapshot{{path: "b"}}, oldResults: []snapshot{{path: "old"}}},
+		{snapshot: snapshot{"../in/a\t\n\"é\xff.png", Stamp{1, -2, 3}, "aa"}, state: stateDone, cacheKey: "w", results: []snapshot{{"a.txt", Stamp{4, 5, 6}, "bb"}}},
+		{path: "b", state: stateSent, cacheKey: "w", job: "j1", appliedKeys: []string{"v", "w"}, results: []snapshot{{path: "b"}}, oldResults: []snapshot{{path: "old"}}},
 		{path: "c", state: stateFailed},
 		{path: "c", state: stateShared},
 		{path: "d", state: stateNew, note: "n"},
@@ -23,9 +23,9 @@ func TestManifestOfVersion1Opens(t *testing.T) {
 func TestManifestOfVersion2Opens(t *testing.T) {
 	file := snapshot{path: "f", sum: "cc"}
 	wantRecord(t, "testdata/record-2", []entry{
-		{snapshot: snapshot{".lanjobs-sync/r.2", Stamp{1, 2, 3}, "aa"}, state: stateDone, work: "w", results: []snapshot{{"a.txt", Stamp{4, 0, 6}, "bb"}},
-			shard: 7, output: &outputRef{pack: "k.w.1.answers", offset: 8, facts: 9, stdout: 10, stderr: 11, check: 12, partial: true}},
-		{path: ".lanjobs-sync/s", state: stateSent, work: "w", job: "j1", shard: 5},
+		{snapshot: snapshot{".lanjobs-sync/r.2", Stamp{1, 2, 3}, "aa"}, state: stateDone, cacheKey: "w", results: []snapshot{{"a.txt", Stamp{4, 0, 6}, "bb"}},
+			shard: 7, output: &outputRef{pack: "k.w.1.answers", offset: 8, metadata: 9, stdout: 10, stderr: 11, check: 12, partial: true}},
+		{path: ".lanjobs-sync/s", state: stateSent, cacheKey: "w", job: "j1", shard: 5},
 		{snapshot: file, state: stateInput},
 		{snapshot: file, state: statePrinted},
 		{snapshot: file, state: stateRetired},
@@ -37,8 +37,8 @@ func TestManifestOfVersion2Opens(t *testing.T) {
 // Users have such files, so testdata/record-attempts never changes.
 func TestManifestWithAttemptsOpens(t *testing.T) {
 	wantRecord(t, "testdata/record-attempts", []entry{
-		{path: "a", state: stateDone, work: "w", last: attempt{job: "j1", fence: 71, source: 36}},
-		{path: jobNotePrefix + "j1", state: stateWork, note: "w inputs version"},
+		{path: "a", state: stateDone, cacheKey: "w", last: attempt{job: "j1", fence: 71, source: 36}},
+		{path: jobNotePrefix + "j1", state: stateMeta, note: "w inputs version"},
 	})
 }
 
@@ -78,7 +78,7 @@ func TestDamagedManifestStopsWorkInPlace(t *testing.T) {
 	w.must(err)
 	defer f.Close()
 	results := func(item string) ([]string, bool) { return []string{w.path(item)}, true }
-	if _, err := f.Plan(t.Context(), Line{Work: w.work, Items: []Item{{Name: "a.src", Path: w.path("a.src")}}, Results: results}); err == nil {
+	if _, err := f.Plan(t.Context(), Invocation{CacheKey: w.work, Items: []Item{{Name: "a.src", Path: w.path("a.src")}}, Results: results}); err == nil {
 		t.Error("the file would be changed again")
 	}
 }

@@ -26,16 +26,16 @@ func (rv *reviewer) lazyKinds() func() resultKinds { return sync.OnceValue(rv.ga
 // gatherKinds computes the resultKinds from the command's redirections, the results in the manifest, and the results that the plan adopts.
 func (rv *reviewer) gatherKinds() resultKinds {
 	kinds := resultKinds{empty: map[string]bool{}, filled: map[string]bool{}}
-	for _, kind := range rv.plan.line.Redirected {
+	for _, kind := range rv.plan.inv.Redirected {
 		kinds.filled[kind] = true
 	}
 	for _, e := range rv.store.manifest.entries {
 		ranToItsEnd := e.state == stateDone && e.stopped == ""
-		if ranToItsEnd && withoutExtra(e.work) == rv.plan.line.Work {
+		if ranToItsEnd && baseKey(e.cacheKey) == rv.plan.inv.CacheKey {
 			rv.addKinds(kinds, e.Size, e.results)
 		}
 	}
-	for _, s := range rv.plan.With(Adopt) {
+	for _, s := range rv.plan.StepsWith(Adopt) {
 		rv.addKinds(kinds, s.source.Size, s.destinationSnapshots())
 	}
 	return kinds
@@ -55,10 +55,10 @@ func (rv *reviewer) addKinds(kinds resultKinds, sourceSize int64, results []snap
 
 // kindOf returns the kind of a result. Without Line.KindOf, all results are of one kind.
 func (rv *reviewer) kindOf(result string) string {
-	if rv.plan.line.KindOf == nil {
+	if rv.plan.inv.KindOf == nil {
 		return ""
 	}
-	return rv.plan.line.KindOf(rv.paths.abs(result))
+	return rv.plan.inv.KindOf(rv.paths.abs(result))
 }
 
 // isUnexpectedlyEmpty reports whether a result is empty although its source is not, and no job has delivered it that way.

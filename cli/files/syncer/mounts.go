@@ -120,7 +120,7 @@ func newMountCheck(cfg *Config, paths *pathResolver) *mountCheck {
 }
 
 func newMounts(cfg *Config) mounts {
-	m := mounts{dir: cfg.Memory, mountOf: share.MountOf}
+	m := mounts{dir: cfg.MountsDir, mountOf: share.MountOf}
 	if cfg.mountOf != nil {
 		m.mountOf = cfg.mountOf
 	}
@@ -168,7 +168,7 @@ func (c *mountCheck) checkSourceDisk(dir string, m *manifest) error {
 		return err
 	}
 	_ = file.Close()
-	now := entry{path: c.paths.rel(dir), state: stateFolder, note: inodeText(dir), work: inodeText(filepath.Dir(dir))}
+	now := entry{path: c.paths.rel(dir), state: stateFolder, note: inodeText(dir), cacheKey: inodeText(filepath.Dir(dir))}
 	old := m.entries[now.key()]
 	empty := isEmpty(dir)
 	if empty && (c.mounts.missingMount(dir) != "" || c.mounts.wasSwapped(dir, old, &now)) {
@@ -178,7 +178,7 @@ func (c *mountCheck) checkSourceDisk(dir string, m *manifest) error {
 	if empty && old == nil {
 		return nil // it may be a mount point whose disk has not been there yet
 	}
-	if old == nil || old.note != now.note || old.work != now.work {
+	if old == nil || old.note != now.note || old.cacheKey != now.cacheKey {
 		m.put(now)
 	}
 	c.rememberDisk(dir)
@@ -196,7 +196,7 @@ func (m mounts) wasSwapped(dir string, old, now *entry) bool {
 	if old == nil || old.note == now.note {
 		return false
 	}
-	sameParent := cmp.Or(old.work, now.work) == now.work // manifests of 0.6.0 lack it
+	sameParent := cmp.Or(old.cacheKey, now.cacheKey) == now.cacheKey // manifests of 0.6.0 lack it
 	system := m.mountOf(dir).System
 	keepsInodes := !slices.Contains(unstableInodeSystems, system) && !share.IsNetwork(system)
 	return sameParent && keepsInodes && !m.isMountPoint(dir)

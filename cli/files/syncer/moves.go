@@ -14,7 +14,7 @@ import (
 
 // mover detects moved and renamed sources, and gives their entries the new paths: whole folders here, single files in filemoves.go.
 type mover struct {
-	line     *Line
+	inv      *Invocation
 	store    *store
 	manifest *manifest // that of store
 	paths    *pathResolver
@@ -34,9 +34,9 @@ func (m *mover) followMoves(ctx context.Context, pending []Item) []Item {
 		return nil
 	}
 	m.pending = pending
-	m.isItem = m.paths.itemPaths(m.line)
+	m.isItem = m.paths.itemPaths(m.inv)
 	for _, from := range m.formerDirs() {
-		for _, dir := range m.line.Dirs {
+		for _, dir := range m.inv.Dirs {
 			m.followDir(ctx, from, m.paths.prefixOf(dir))
 		}
 	}
@@ -63,7 +63,7 @@ func (m *mover) formerDirs() []string {
 			prefixes[m.paths.prefixOf(m.paths.abs(e.path))] = true
 		}
 	}
-	for _, dir := range m.line.Dirs {
+	for _, dir := range m.inv.Dirs {
 		delete(prefixes, m.paths.prefixOf(dir))
 	}
 	return slices.Sorted(maps.Keys(prefixes))
@@ -198,7 +198,7 @@ func (m *mover) mayMove(e *entry, to string) bool {
 
 // hasResultsFor reports whether e has a result at one of the item's expected result paths. It also returns true if either list is empty.
 func (m *mover) hasResultsFor(e *entry, item Item) bool {
-	expected, _ := m.paths.expectedResults(m.line, item)
+	expected, _ := m.paths.expectedResults(m.inv, item)
 	made := e.allResults()
 	isMade := func(path string) bool { return len(m.paths.findIn(path, made)) > 0 }
 	return len(expected) == 0 || len(made) == 0 || slices.ContainsFunc(expected, isMade)

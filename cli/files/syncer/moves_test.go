@@ -89,16 +89,16 @@ func TestLineWithAnotherNameRepeatsNothing(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.write("b.src", "bad")
 	w.wantRun(Summary{Done: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})
-	w.cfg.Key, w.cfg.FormerKey = "named", "unnamed"
+	w.cfg.ManifestKey, w.cfg.FormerManifestKey = "named", "unnamed"
 	w.must(os.Rename(w.path(ManifestDir+"/"+Digest("")+manifestSuffix), w.path(ManifestDir+"/"+Digest("unnamed")+manifestSuffix)))
 	w.wantRun(Summary{Done: 1, Failed: 1})
 	w.must(os.Remove(w.path("b.src")))
 	w.write("a.src", "2")
 	w.wantRun(oneMade)
-	w.cfg.Key, w.cfg.FormerKey = "unnamed", ""
+	w.cfg.ManifestKey, w.cfg.FormerManifestKey = "unnamed", ""
 	w.wantRun(Summary{Done: 1})
 	w.write("a.src", "1") // its own record still has this content, but not the result that is there
-	w.cfg.Key = "named"
+	w.cfg.ManifestKey = "named"
 	w.wantRun(oneMade)
 	w.wantFile("a.out", "w(1)")
 }
@@ -108,7 +108,7 @@ func TestRenamedFolderInTheCommandIsTheSameWork(t *testing.T) {
 	w.unnamed = "u"
 	w.write("a.src", "1")
 	w.wantRun(oneMade)
-	w.cfg.Key, w.work = "other patterns", "v"
+	w.cfg.ManifestKey, w.work = "other patterns", "v"
 	w.wantRun(Summary{Done: 1})
 	w.work, w.unnamed = "x", "y"
 	w.wantRun(oneMade)

@@ -62,7 +62,7 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
 	for _, old := range earlier {
-		isInput := run.line.IsShared != nil && run.line.IsShared(run.paths.abs(old.path))
+		isInput := run.inv.IsShared != nil && run.inv.IsShared(run.paths.abs(old.path))
 		if seen[old.path] || isInput || len(run.paths.findIn(old.path, results)) > 0 {
 			continue
 		}
@@ -81,7 +81,7 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 func (d *Delivery) isAsDelivered(ctx context.Context, item string, there *file, recorded []snapshot) bool {
 	return slices.ContainsFunc(recorded, func(c snapshot) bool {
 		if c.wasAdopted() {
-			return d.run.line.madeOutside(ctx, d.steps[item].Item, d.run.paths.abs(c.path), "") != nil
+			return d.run.inv.findExternal(ctx, d.steps[item].Item, d.run.paths.abs(c.path), "") != nil
 		}
 		return there.matches(ctx, c)
 	})

@@ -107,11 +107,11 @@ func TestAdoptedObsoleteResultMovesOnlyIfAJobHasMadeIt(t *testing.T) {
 	w.write("a/2", "w(1)")
 	w.write("a/3", "mine")
 	w.cfg.TrustsExisting = true
-	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *Outside {
+	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *ExternalResult {
 		if filepath.Base(path) == "3" {
 			return nil
 		}
-		return &Outside{Sum: SumOf(ctx, path)}
+		return &ExternalResult{Sum: SumOf(ctx, path)}
 	}
 	w.wantRun(Summary{Done: 1})
 	w.write("a.src", "2")

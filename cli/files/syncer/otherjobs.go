@@ -10,21 +10,21 @@ import (
 // Jobs without --sync make results too, and no manifest has those. This file tells by their receipts which of them may be adopted,
 // and keeps the others from being taken for the user's edit.
 
-// Outside describes a result of a job that the manifest does not know, such as a job without --sync.
-type Outside struct {
-	Sum        task.Sum
-	IsOutdated bool // another command has made it, or the same one from other inputs
-	IsInDoubt  bool // its task has succeeded after it was told to stop
+// ExternalResult describes a result of a job that the manifest does not know, such as a job without --sync.
+type ExternalResult struct {
+	Sum       task.Sum
+	IsStale   bool // another command has made it, or the same one from other inputs
+	IsInDoubt bool // its task has succeeded after it was told to stop
 }
 
-func (o *Outside) mustBeMadeAgain() bool { return o.IsOutdated || o.IsInDoubt }
+func (o *ExternalResult) needsRerun() bool { return o.IsStale || o.IsInDoubt }
 
-// madeOutside describes the file at the path of an item's result if a job has made it. It returns nil otherwise, or if the command line cannot tell.
-func (l *Line) madeOutside(ctx context.Context, item Item, path string, except task.Sum) *Outside {
-	if l.MadeOutside == nil {
+// findExternal describes the file at the path of an item's result if a job has made it. It returns nil otherwise, or if the command line cannot tell.
+func (l *Invocation) findExternal(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult {
+	if l.FindExternal == nil {
 		return nil
 	}
-	return l.MadeOutside(ctx, item, path, except)
+	return l.FindExternal(ctx, item, path, except)
 }
 
 // wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with an outdated or doubtful file.
@@ -34,20 +34,20 @@ func (sf *staleFilter) wasOverwritten(ctx context.Context, item Item, results []
 		if isSource || sf.scanner.tagResult(r) == r {
 			return false
 		}
-		made := sf.line.madeOutside(ctx, item, sf.paths.abs(r.path), r.sum)
-		return made != nil && made.mustBeMadeAgain()
+		made := sf.inv.findExternal(ctx, item, sf.paths.abs(r.path), r.sum)
+		return made != nil && made.needsRerun()
 	})
 }
 
-// claimOutside finds the foreign or edited files among results that a job outside the manifest has made. It records them as old results of the item,
+// claimExternal finds the foreign or edited files among results that a job outside the manifest has made. It records them as old results of the item,
 // sets their origin to ours, and reports whether there were any. If adoptable is set, it claims only outdated or doubtful files.
-func (pl *planner) claimOutside(ctx context.Context, item Item, results []destination, adoptable bool) (claimed bool) {
+func (pl *planner) claimExternal(ctx context.Context, item Item, results []destination, adoptable bool) (claimed bool) {
 	for i, r := range results {
 		if r.origin != foreign && r.origin != edited {
 			continue
 		}
-		made := pl.line.madeOutside(ctx, item, pl.paths.abs(r.path), "")
-		if made == nil || adoptable && !made.mustBeMadeAgain() {
+		made := pl.inv.findExternal(ctx, item, pl.paths.abs(r.path), "")
+		if made == nil || adoptable && !made.needsRerun() {
 			continue
 		}
 		e := pl.manifest.get(r.source)
@@ -64,12 +64,12 @@ func (pl *planner) claimOutside(ctx context.Context, item Item, results []destin
 func (pl *planner) vouchFor(ctx context.Context, item Item, results []destination) bool {
 	haveReceipts := true
 	for i, r := range results {
-		made := pl.line.madeOutside(ctx, item, pl.paths.abs(r.path), "")
+		made := pl.inv.findExternal(ctx, item, pl.paths.abs(r.path), "")
 		if made == nil {
 			haveReceipts = false
 			continue
 		}
 		results[i].snapshot = snapshot{path: r.path, Size: r.Size, sum: made.Sum}
 	}
-	return haveReceipts || pl.line.Checker != nil || pl.cfg.TrustsExisting
+	return haveReceipts || pl.inv.Checker != nil || pl.cfg.TrustsExisting
 }

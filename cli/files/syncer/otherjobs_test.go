@@ -11,13 +11,13 @@ import (
 func TestResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 	w := newWorld(t, "%.out")
 	isOutdated := map[task.Sum]bool{filestore.SumOfText("old"): true, filestore.SumOfText("forced"): true, filestore.SumOfText("w(2)"): false}
-	w.madeOutside = func(ctx context.Context, _ Item, path string, except task.Sum) *Outside {
+	w.madeOutside = func(ctx context.Context, _ Item, path string, except task.Sum) *ExternalResult {
 		sum := SumOf(ctx, path)
 		outdated, isKnown := isOutdated[sum]
 		if !isKnown || sum == except {
 			return nil
 		}
-		return &Outside{Sum: sum, IsOutdated: outdated}
+		return &ExternalResult{Sum: sum, IsStale: outdated}
 	}
 	for name, text := range map[string]string{"a.src": "1", "b.src": "2", "c.src": "3"} {
 		w.write(name, text)
@@ -40,11 +40,11 @@ func TestResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 func TestDoubtfulResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 	w := newWorld(t, "%.out")
 	cut := filestore.SumOfText("w(")
-	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *Outside {
+	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *ExternalResult {
 		if SumOf(ctx, path) != cut {
 			return nil
 		}
-		return &Outside{Sum: cut, IsInDoubt: true}
+		return &ExternalResult{Sum: cut, IsInDoubt: true}
 	}
 	w.write("a.src", "1")
 	for range 2 { // before the first run, and in the place of a recorded result
@@ -81,8 +81,8 @@ func TestReceiptVouchesEvenForAnEmptyResult(t *testing.T) {
 	w := newWorld(t, "%.out")
 	w.write("a.src", "1")
 	w.write("a.out", "")
-	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *Outside {
-		return &Outside{Sum: SumOf(ctx, path)}
+	w.madeOutside = func(ctx context.Context, _ Item, path string, _ task.Sum) *ExternalResult {
+		return &ExternalResult{Sum: SumOf(ctx, path)}
 	}
 	w.wantRun(Summary{Done: 1})
 	w.wantRun(Summary{Done: 1})

@@ -21,22 +21,22 @@ import (
 
 // RowOutput is what the task of a row has printed, as read from the cache.
 type RowOutput struct {
-	Facts          []byte // the Runner's description of the task; opaque to this package
+	Metadata       []byte // the Runner's description of the task; opaque to this package
 	Stdout, Stderr *io.SectionReader
 }
 
 // outputRef is the location and CRC of a row's output in a pack. It is immutable once it is in the manifest.
 type outputRef struct {
-	pack                  string // a file beside the manifest: MANIFEST.WORK.NUMBER.answers
-	offset                int64
-	facts, stdout, stderr int64 // the sizes, in this order
-	check                 uint32
-	partial               bool // the task may have printed more
+	pack                     string // a file beside the manifest: MANIFEST.WORK.NUMBER.answers
+	offset                   int64
+	metadata, stdout, stderr int64 // the sizes, in this order
+	check                    uint32
+	partial                  bool // the task may have printed more
 }
 
 const packSuffix = ".answers"
 
-func (a *outputRef) size() int64 { return a.facts + a.stdout + a.stderr }
+func (a *outputRef) size() int64 { return a.metadata + a.stdout + a.stderr }
 
 // isComplete reports whether the output exists and is not truncated. The receiver may be nil.
 func (a *outputRef) isComplete() bool { return a != nil && !a.partial }
@@ -48,10 +48,10 @@ type packs struct {
 	reading map[string]*os.File // up to maxOpenPacks; then all are closed
 	buffer  []byte              // holds the output that was read last, if that is small
 
-	writing *os.File // the newest pack of work
-	work    string
-	size    int64
-	dirty   bool // writing has bytes that are not fsynced
+	writing  *os.File // the newest pack of work
+	cacheKey string
+	size     int64
+	dirty    bool // writing has bytes that are not fsynced
 }
 
 const (
@@ -94,7 +94,7 @@ func (p *packs) has(a *outputRef) bool {
 
 // verify checks a cached output against its CRC. If the output is intact, it also returns RowOutput.Facts, which are valid until the next read from
 // p.
-func (p *packs) verify(a *outputRef) (facts []byte, isIntact bool) {
+func (p *packs) verify(a *outputRef) (metadata []byte, isIntact bool) {
 	if a == nil {
 		return nil, false
 	}
@@ -103,7 +103,7 @@ func (p *packs) verify(a *outputRef) (facts []byte, isIntact bool) {
 		return nil, false
 	}
 	if a.size() <= smallOutput {
-		return p.buffer[:a.facts], crc32.ChecksumIEEE(p.buffer[:a.size()]) == a.check
+		return p.buffer[:a.metadata], crc32.ChecksumIEEE(p.buffer[:a.size()]) == a.check
 	}
 	check := crc32.NewIEEE()
 	n, err := io.CopyBuffer(check, all, p.buffer)
@@ -114,7 +114,7 @@ func (p *packs) verify(a *outputRef) (facts []byte, isIntact bool) {
 	if err != nil {
 		return nil, false
 	}
-	return output.Facts, true
+	return output.Metadata, true
 }
 
 // read returns a cached output without checking its CRC. The readers in the result are valid until the next read from p.
@@ -123,23 +123,23 @@ func (p *packs) read(a *outputRef) (*RowOutput, error) {
 	if err != nil {
 		return nil, err
 	}
-	output := &RowOutput{Facts: make([]byte, a.facts)}
-	output.Stdout = io.NewSectionReader(all, a.facts, a.stdout)
-	output.Stderr = io.NewSectionReader(all, a.facts+a.stdout, a.stderr)
-	_, err = io.ReadFull(all, output.Facts)
+	output := &RowOutput{Metadata: make([]byte, a.metadata)}
+	output.Stdout = io.NewSectionReader(all, a.metadata, a.stdout)
+	output.Stderr = io.NewSectionReader(all, a.metadata+a.stdout, a.stderr)
+	_, err = io.ReadFull(all, output.Metadata)
 	return output, err
 }
 
 // add appends a row's output to the newest pack for a work digest, and returns its location. It does not fsync.
-func (p *packs) add(work string, facts []byte, stdout, stderr io.Reader) (*outputRef, error) {
-	if err := p.openForAppend(work, false); err != nil {
+func (p *packs) add(cacheKey string, metadata []byte, stdout, stderr io.Reader) (*outputRef, error) {
+	if err := p.openForAppend(cacheKey, false); err != nil {
 		return nil, err
 	}
 	a := &outputRef{pack: filepath.Base(p.writing.Name()), offset: p.size}
 	check := crc32.NewIEEE()
 	out := bufio.NewWriter(io.MultiWriter(io.NewOffsetWriter(p.writing, p.size), check))
 	var errs [4]error
-	a.facts, errs[0] = out.ReadFrom(bytes.NewReader(facts))
+	a.metadata, errs[0] = out.ReadFrom(bytes.NewReader(metadata))
 	a.stdout, errs[1] = out.ReadFrom(stdout)
 	a.stderr, errs[2] = out.ReadFrom(stderr)
 	errs[3] = out.Flush()
@@ -156,16 +156,16 @@ func (p *packs) add(work string, facts []byte, stdout, stderr io.Reader) (*outpu
 }
 
 // openForAppend makes the newest pack for a work digest the one that add appends to. It creates a new pack if fresh is set or none exists.
-func (p *packs) openForAppend(work string, fresh bool) error {
-	if p.writing != nil && p.work == work && !fresh {
+func (p *packs) openForAppend(cacheKey string, fresh bool) error {
+	if p.writing != nil && p.cacheKey == cacheKey && !fresh {
 		return nil
 	}
 	if err := p.closeWriter(); err != nil {
 		return err
 	}
-	start, newest := p.prefix+"."+work+".", 0
+	start, newest := p.prefix+"."+cacheKey+".", 0
 	for name := range p.sizes() {
-		if rest, isOfWork := strings.CutPrefix(name, start); isOfWork {
+		if rest, hasKey := strings.CutPrefix(name, start); hasKey {
 			number, _ := strconv.Atoi(strings.TrimSuffix(rest, packSuffix))
 			newest = max(newest, number)
 		}
@@ -177,7 +177,7 @@ func (p *packs) openForAppend(work string, fresh bool) error {
 	if err != nil {
 		return err
 	}
-	p.writing, p.work = file, work
+	p.writing, p.cacheKey = file, cacheKey
 	p.size, err = file.Seek(0, io.SeekEnd)
 	return errors.Join(err, fsync.UserDir(p.dir))
 }
@@ -239,11 +239,11 @@ func (st *store) compactPacks() error {
 	moving := map[string][]entry{} // by work
 	for _, e := range st.manifest.entries {
 		if e.output != nil && !stays(e.output.pack) {
-			moving[e.work] = append(moving[e.work], *e)
+			moving[e.cacheKey] = append(moving[e.cacheKey], *e)
 		}
 	}
-	for work, entries := range moving {
-		if err := st.copyToNewPack(work, entries); err != nil {
+	for cacheKey, entries := range moving {
+		if err := st.copyToNewPack(cacheKey, entries); err != nil {
 			return err
 		}
 	}
@@ -260,8 +260,8 @@ func (st *store) compactPacks() error {
 }
 
 // copyToNewPack copies the cached output of entries into a new pack for a work digest, and updates the entries. It drops damaged output.
-func (st *store) copyToNewPack(work string, entries []entry) error {
-	if err := st.packs.openForAppend(work, true); err != nil {
+func (st *store) copyToNewPack(cacheKey string, entries []entry) error {
+	if err := st.packs.openForAppend(cacheKey, true); err != nil {
 		return err
 	}
 	for _, e := range entries {
@@ -270,7 +270,7 @@ func (st *store) copyToNewPack(work string, entries []entry) error {
 		if st.packs.has(old) {
 			output, err := st.packs.read(old)
 			if err == nil {
-				e.output, err = st.packs.add(work, output.Facts, output.Stdout, output.Stderr)
+				e.output, err = st.packs.add(cacheKey, output.Metadata, output.Stdout, output.Stderr)
 			}
 			if err != nil {
 				return err
@@ -284,15 +284,15 @@ func (st *store) copyToNewPack(work string, entries []entry) error {
 
 // lacksOutput reports whether the command line prints the output of rows, but the cache has no complete, intact output of a success for e. Releases
 // before 0.13.0 left the output of a failure in a finished entry if a retry had made the task succeed.
-func (st *store) lacksOutput(line *Line, e *entry) bool {
-	if line.Printer == nil {
+func (st *store) lacksOutput(inv *Invocation, e *entry) bool {
+	if inv.Printer == nil {
 		return false
 	}
 	if e.state != stateDone || !e.output.isComplete() {
 		return true
 	}
-	facts, isIntact := st.packs.verify(e.output)
-	return !isIntact || line.Printer.IsFailure(facts)
+	metadata, isIntact := st.packs.verify(e.output)
+	return !isIntact || inv.Printer.IsFailure(metadata)
 }
 
 // rowField encodes the last field of a row's manifest line: the shard number, and then the outputRef if there is one.
@@ -301,7 +301,7 @@ func (e *entry) rowField() string {
 	if a == nil {
 		return strconv.Itoa(e.shard)
 	}
-	return fmt.Sprintf("%d %s %d %d %d %d %d %t", e.shard, a.pack, a.offset, a.facts, a.stdout, a.stderr, a.check, a.partial)
+	return fmt.Sprintf("%d %s %d %d %d %d %d %t", e.shard, a.pack, a.offset, a.metadata, a.stdout, a.stderr, a.check, a.partial)
 }
 
 // parseRowField decodes a text of rowField into e, and reports whether the text is valid.
@@ -320,7 +320,7 @@ func (e *entry) parseRowField(text string) (valid bool) {
 	if text == "" {
 		return valid
 	}
-	e.output = &outputRef{pack: next(), offset: number(), facts: number(), stdout: number(), stderr: number(), check: uint32(number())}
+	e.output = &outputRef{pack: next(), offset: number(), metadata: number(), stdout: number(), stderr: number(), check: uint32(number())}
 	e.output.partial = next() == "true"
 	return valid && !strings.ContainsAny(e.output.pack, `/\`)
 }

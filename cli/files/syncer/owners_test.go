@@ -29,12 +29,12 @@ func TestWorkForAnItemGrowsAsItsResultsDo(t *testing.T) {
 func TestAnExtraInAnEarlierFormRunsNothingAndIsRewritten(t *testing.T) {
 	w := newWorld(t, "%.out")
 	w.write("a.src", "1")
-	w.extra = Item{Extra: "old"}
+	w.extra = Item{ExtraDigest: "old"}
 	w.wantRun(oneMade)
-	w.extra = Item{Extra: "new", WasExtra: func(extra string) bool { return extra == "old" }}
+	w.extra = Item{ExtraDigest: "new", MatchesLegacyExtra: func(extra string) bool { return extra == "old" }}
 	w.wantRun(Summary{Done: 1})
-	w.extra = Item{Extra: "new"}
+	w.extra = Item{ExtraDigest: "new"}
 	w.wantRun(Summary{Done: 1})
-	w.extra = Item{Extra: "edited", WasExtra: func(string) bool { return false }}
+	w.extra = Item{ExtraDigest: "edited", MatchesLegacyExtra: func(string) bool { return false }}
 	w.wantRun(oneMade)
 }

@@ -15,7 +15,7 @@ type pathResolver struct {
 	indexes      map[listKey]pathMap[snapshot] // the results of indexOf
 }
 
-func newLocator(dir string) *pathResolver {
+func newPathResolver(dir string) *pathResolver {
 	return &pathResolver{pathMatcher: newPathMatcher(dir), prefixes: map[string]string{}, indexes: map[listKey]pathMap[snapshot]{}}
 }
 
@@ -54,17 +54,17 @@ func pathIn(dir, path string) string {
 }
 
 // itemPaths returns the set of the manifest paths of all items.
-func (l *pathResolver) itemPaths(line *Line) map[string]bool {
-	paths := make(map[string]bool, len(line.Items))
-	for _, item := range line.Items {
+func (l *pathResolver) itemPaths(inv *Invocation) map[string]bool {
+	paths := make(map[string]bool, len(inv.Items))
+	for _, item := range inv.Items {
 		paths[l.rel(item.Path)] = true
 	}
 	return paths
 }
 
 // expectedResults returns the manifest paths of an item's results, as far as they are known before the work, and whether all of them exist.
-func (l *pathResolver) expectedResults(line *Line, item Item) (paths []string, complete bool) {
-	paths, complete = line.Results(item.Name)
+func (l *pathResolver) expectedResults(inv *Invocation, item Item) (paths []string, complete bool) {
+	paths, complete = inv.Results(item.Name)
 	return task.Map(paths, l.rel), complete
 }
 

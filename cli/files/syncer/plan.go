@@ -38,18 +38,18 @@ type Plan struct {
 	Changed   []string  // after Run: the files of Line.Watched that have changed meanwhile
 	Failures  []Failure // after Run: the items that it has reported as failed
 	Kept      []string  // after Run: the files that it has moved to .lanjobs-replaced
-	line      Line
+	inv       Invocation
 	orphans   []Doubtful
 	adopted   int
 	abandoned []task.JobID // the jobs of earlier runs that had items which are up to date again
 }
 
 // NeedsCluster reports whether a run starts, continues or cancels a job.
-func (p *Plan) NeedsCluster() bool { return len(p.With(Start, Continue))+len(p.abandoned) > 0 }
+func (p *Plan) NeedsCluster() bool { return len(p.StepsWith(Start, Continue))+len(p.abandoned) > 0 }
 
 // UpToDate returns how many items need no work, and are not in doubt.
 func (p *Plan) UpToDate() int {
-	return p.Current + len(slices.DeleteFunc(p.With(Keep, Adopt, Question), (*Step).isInDoubt))
+	return p.Current + len(slices.DeleteFunc(p.StepsWith(Keep, Adopt, Question), (*Step).isInDoubt))
 }
 
 // MissingConsent returns the flags that would resolve the refusal of at least one item.
@@ -64,7 +64,7 @@ func (p *Plan) MissingConsent() (all Consent) {
 // Adopted returns how many results Run has adopted without a doubt.
 func (p *Plan) Adopted() int { return p.adopted }
 
-// With returns the steps that have one of the actions, in a new slice.
-func (p *Plan) With(actions ...Action) []*Step {
+// StepsWith returns the steps that have one of the actions, in a new slice.
+func (p *Plan) StepsWith(actions ...Action) []*Step {
 	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *Step) bool { return !slices.Contains(actions, s.Action) })
 }

@@ -17,7 +17,7 @@ import (
 // planner makes one plan.
 type planner struct {
 	plan *Plan
-	line *Line // that of plan
+	inv  *Invocation // that of plan
 
 	cfg      *Config
 	store    *store
@@ -33,9 +33,9 @@ type planner struct {
 	reviewer *reviewer
 }
 
-func newPlanner(f *Folder, line Line) *planner {
+func newPlanner(f *Folder, inv Invocation) *planner {
 	pl := &planner{
-		plan:     &Plan{line: line},
+		plan:     &Plan{inv: inv},
 		cfg:      &f.Config,
 		store:    f.store,
 		manifest: f.store.manifest,
@@ -45,9 +45,9 @@ func newPlanner(f *Folder, line Line) *planner {
 		written:  f.Written,
 		writing:  f.writing,
 	}
-	pl.line = &pl.plan.line
-	pl.filter = &staleFilter{line: pl.line, store: f.store, paths: f.paths, scanner: f.scanner, owners: f.owners}
-	pl.mover = &mover{line: pl.line, store: f.store, manifest: pl.manifest, paths: f.paths, scanner: f.scanner, owners: f.owners, filter: pl.filter}
+	pl.inv = &pl.plan.inv
+	pl.filter = &staleFilter{inv: pl.inv, store: f.store, paths: f.paths, scanner: f.scanner, owners: f.owners}
+	pl.mover = &mover{inv: pl.inv, store: f.store, manifest: pl.manifest, paths: f.paths, scanner: f.scanner, owners: f.owners, filter: pl.filter}
 	pl.reviewer = newReviewer(f, pl.plan)
 	return pl
 }
@@ -56,11 +56,11 @@ func newPlanner(f *Folder, line Line) *planner {
 func (pl *planner) build(ctx context.Context) error {
 	stopCaching := pl.scanner.beginScan()
 	defer stopCaching()
-	pl.owners.reset(pl.line)
-	pl.line.watch = newWatch(pl.line.Watched)
+	pl.owners.reset(pl.inv)
+	pl.inv.watch = newWatch(pl.inv.Watched)
 
 	pending := pl.findPending(ctx)
-	pl.plan.Current = len(pl.line.Items) - len(pending)
+	pl.plan.Current = len(pl.inv.Items) - len(pending)
 	for _, item := range pending {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
@@ -85,12 +85,12 @@ func (pl *planner) build(ctx context.Context) error {
 // findPending returns the items that need a step. It first updates the manifest for results that other commands have delivered, for edits that
 // were undone and for files that have moved, because those items may be up to date after all.
 func (pl *planner) findPending(ctx context.Context) []Item {
-	pending := pl.filter.staleItems(ctx, pl.line.Items)
-	needsCloserLook := len(pending) > 0 || len(pl.filter.suspects) > 0
-	if pl.cfg.HasRows && needsCloserLook {
-		pl.scanner.indexRows(pl.line)
+	pending := pl.filter.staleItems(ctx, pl.inv.Items)
+	needsRowIndex := len(pending) > 0 || len(pl.filter.suspects) > 0
+	if pl.cfg.HasRows && needsRowIndex {
+		pl.scanner.indexRows(pl.inv)
 	}
-	pl.acceptDeliveries(ctx, pending)
+	pl.recordExternalDeliveries(ctx, pending)
 	pending, pl.plan.abandoned = pl.restoreUndoEntries(ctx, pending)
 	return pl.mover.followMoves(ctx, pending)
 }
@@ -102,7 +102,7 @@ func (pl *planner) review(ctx context.Context) error {
 		recorded := pl.manifest.get(pl.paths.rel(item.Path))
 		return &Step{Item: item, Action: Question, source: recorded.snapshot}
 	})
-	toCheck := slices.Concat(suspects, pl.plan.With(Keep, Adopt))
+	toCheck := slices.Concat(suspects, pl.plan.StepsWith(Keep, Adopt))
 	if err := pl.reviewer.checkAll(ctx, toCheck); err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (pl *planner) refuseUndeliverable() {
 		return
 	}
 	errByDir := map[string]error{}
-	for _, s := range pl.plan.With(Start) {
+	for _, s := range pl.plan.StepsWith(Start) {
 		for _, r := range s.results {
 			dir := filepath.Dir(pl.paths.abs(r.path))
 			err, wasTried := errByDir[dir]
@@ -156,7 +156,7 @@ func (pl *planner) refuseUndeliverable() {
 
 // refuseUnreadable adds a Refuse step for each item of Line.Unreadable.
 func (pl *planner) refuseUnreadable() {
-	for _, item := range pl.line.Unreadable {
+	for _, item := range pl.inv.Unreadable {
 		pl.plan.Steps = append(pl.plan.Steps, &Step{
 			Item:   item,
 			Action: Refuse,
@@ -169,7 +169,7 @@ func (pl *planner) refuseUnreadable() {
 // checkDamagedManifest returns an error if the manifest is damaged and the plan would change a file in place. A lost entry may have said that
 // this file is done.
 func (pl *planner) checkDamagedManifest() error {
-	if pl.manifest.damaged > 0 && slices.ContainsFunc(pl.plan.With(Start), (*Step).inPlace) {
+	if pl.manifest.damaged > 0 && slices.ContainsFunc(pl.plan.StepsWith(Start), (*Step).inPlace) {
 		return task.NewProblem(task.ErrConflict, "the record is damaged, so files may be changed in place a second time. Nothing was started.",
 			"Restore it from a backup. To rely on the receipts of this machine instead, delete "+task.ShowFile(pl.manifest.path))
 	}

@@ -16,12 +16,12 @@ type Printer interface {
 	// AtEnd reports whether Print is to wait until all rows have ended. Only then does it get their results, and the failures of deliveries.
 	AtEnd() bool
 	// IsFailure reports whether RowOutput.Facts describe a task that has failed.
-	IsFailure(facts []byte) bool
+	IsFailure(metadata []byte) bool
 }
 
 // Outcome is the status and the output of one row, for a Printer.
 type Outcome struct {
-	Place   int        // the index of the row in Line.Items
+	Index   int        // the index of the row in Line.Items
 	Output  *RowOutput // nil if the row has no up-to-date output
 	Failed  bool
 	Why     string   // why it has failed or is waiting, as far as the run knows
@@ -30,7 +30,7 @@ type Outcome struct {
 
 // printer is a reorder buffer: it passes the output of the rows to Line.Printer in list order, each as soon as all earlier rows are printed.
 type printer struct {
-	line  *Line
+	inv   *Invocation
 	store *store
 	paths *pathResolver
 
@@ -47,11 +47,11 @@ type printer struct {
 // begin notes which rows have up-to-date cached output according to p. Nothing is printed before begin, because a row that has failed in an earlier
 // job may run again.
 func (w *printer) begin(p *Plan) {
-	if w.line.Printer == nil {
+	if w.inv.Printer == nil {
 		return
 	}
-	w.current = make([]*outputRef, len(w.line.Items))
-	for i, item := range w.line.Items {
+	w.current = make([]*outputRef, len(w.inv.Items))
+	for i, item := range w.inv.Items {
 		w.current[i] = w.store.manifest.get(w.paths.rel(item.Path)).output
 	}
 	w.fresh = map[string]*outputRef{}
@@ -80,19 +80,19 @@ func (w *printer) add(item string, a *outputRef) {
 }
 
 // outputAt returns the up-to-date output of the row with the index place, or nil if there is none yet.
-func (w *printer) outputAt(place int) *outputRef {
+func (w *printer) outputAt(index int) *outputRef {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if a, isOutdated := w.fresh[w.line.Items[place].Name]; isOutdated {
+	if a, isOutdated := w.fresh[w.inv.Items[index].Name]; isOutdated {
 		return a
 	}
-	return w.current[place]
+	return w.current[index]
 }
 
 // printReady prints the next rows in order, up to the first one without output, and flushes. It does nothing before begin, or if Printer.AtEnd is
 // true.
 func (w *printer) printReady() error {
-	if w.current == nil || w.line.Printer.AtEnd() {
+	if w.current == nil || w.inv.Printer.AtEnd() {
 		return nil
 	}
 	w.printing.Lock()
@@ -102,23 +102,23 @@ func (w *printer) printReady() error {
 			return err
 		}
 	}
-	return w.line.Printer.Flush()
+	return w.inv.Printer.Flush()
 }
 
 // printNext fills o with the index and the cached output of the next row, prints it, and advances to the following row.
 func (w *printer) printNext(o Outcome) (err error) {
-	o.Place = w.next
+	o.Index = w.next
 	w.next++
-	a := w.outputAt(o.Place)
+	a := w.outputAt(o.Index)
 	if a == nil {
 		w.missing++
-		return w.line.Printer.Print(o)
+		return w.inv.Printer.Print(o)
 	}
 	o.Output, err = w.store.packs.read(a)
 	if err != nil {
-		return fmt.Errorf("the recorded output of %s cannot be read: %w", w.line.Items[o.Place].Show(), err)
+		return fmt.Errorf("the recorded output of %s cannot be read: %w", w.inv.Items[o.Index].Show(), err)
 	}
-	return w.line.Printer.Print(o)
+	return w.inv.Printer.Print(o)
 }
 
 // printRest prints all remaining rows, with their failures and result paths, and flushes. Call it at the end of a run, when no Delivery is active.
@@ -130,10 +130,10 @@ func (r *syncRun) printRest(p *Plan) error {
 	w.printing.Lock()
 	defer w.printing.Unlock()
 	stopped := map[string]*Step{}
-	for _, s := range p.With(Wait, Refuse, Skip) {
+	for _, s := range p.StepsWith(Wait, Refuse, Skip) {
 		stopped[s.Name] = s
 	}
-	for _, item := range p.line.Items[w.next:] {
+	for _, item := range p.inv.Items[w.next:] {
 		e := r.manifest.get(r.paths.rel(item.Path))
 		o := Outcome{Why: r.failed[e.path]}
 		o.Failed = o.Why != ""
@@ -146,5 +146,5 @@ func (r *syncRun) printRest(p *Plan) error {
 			return err
 		}
 	}
-	return p.line.Printer.Flush()
+	return p.inv.Printer.Flush()
 }

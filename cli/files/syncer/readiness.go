@@ -83,7 +83,7 @@ func tryOpening(path string) error {
 // looks for changed stamps and open writers. Any later write then changes the stamp. It ignores the age of files, because a share's clock may be
 // wrong.
 func (pl *planner) deferUnsettled(ctx context.Context) {
-	steps := slices.DeleteFunc(pl.plan.With(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
+	steps := slices.DeleteFunc(pl.plan.StepsWith(Start, Adopt, Keep), func(s *Step) bool { return !s.hasFiles() })
 	if len(steps) == 0 || !pl.cfg.DryRun && !async.Sleep(ctx, pl.cfg.Clock, coarsestMtimeStep) {
 		return
 	}

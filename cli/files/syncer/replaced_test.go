@@ -138,15 +138,15 @@ func (w *world) keepAsBefore(name, text string) {
 func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T) {
 	others := map[string]func(other *world){
 		"none":            nil,
-		"another name":    func(other *world) { other.cfg.Key = "other" },
+		"another name":    func(other *world) { other.cfg.ManifestKey = "other" },
 		"another camera":  func(*world) {},
-		"a former record": func(other *world) { other.cfg.Key = "former" },
+		"a former record": func(other *world) { other.cfg.ManifestKey = "former" },
 	}
 	for name, prepare := range others {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, "%.out")
 			w.apart()
-			w.cfg.FormerKey = "former"
+			w.cfg.FormerManifestKey = "former"
 			w.write("a.src", "1")
 			w.wantRun(oneMade)
 			w.keepAsBefore("a.out", "of 0.7.0")
@@ -170,13 +170,13 @@ func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T)
 
 func TestScheduledLineExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
 	w := newWorld(t, "%.out")
-	w.cfg.Key = "typed"
+	w.cfg.ManifestKey = "typed"
 	for _, text := range []string{"1", "2"} {
 		w.write("a.src", text)
 		w.wantRun(oneMade)
 	}
 	w.keepAsBefore("a.out", "of 0.7.0")
-	w.cfg.Key, w.cfg.FormerKey, w.cfg.KeepFor = "scheduled", "typed", new(time.Duration(0))
+	w.cfg.ManifestKey, w.cfg.FormerManifestKey, w.cfg.KeepFor = "scheduled", "typed", new(time.Duration(0))
 	w.wantRun(Summary{Done: 1})
 	w.wantKept()
 }
@@ -198,7 +198,7 @@ func newCommonFolder(t *testing.T, seed int) *commonFolder {
 		since: map[string]time.Time{}}
 	for i := range 2 + h.rand.IntN(2) {
 		w := newWorld(t, "%.out")
-		w.cfg.Key = fmt.Sprint("key", h.rand.IntN(2))
+		w.cfg.ManifestKey = fmt.Sprint("key", h.rand.IntN(2))
 		w.cfg.Dir = filepath.Join(h.top, "out")
 		w.cfg.Force = true
 		w.in = filepath.Join(h.top, fmt.Sprint("in", i))

@@ -17,8 +17,8 @@ import (
 type Ledger interface {
 	// Versions returns the stored jobs that a user may have retried. It sends one request, and returns nothing if no cluster answers.
 	Versions(ctx context.Context) map[task.JobID]JobVersion
-	// Work returns a digest of a job's command as it is now, and of the files that all its tasks get. Limits do not count.
-	Work(ctx context.Context, job task.JobID) (string, error)
+	// JobDigest returns a digest of a job's command as it is now, and of the files that all its tasks get. Limits do not count.
+	JobDigest(ctx context.Context, job task.JobID) (string, error)
 	// Successes returns the tasks of a job that have succeeded and make final results or output.
 	Successes(ctx context.Context, job task.JobID) ([]Success, error)
 }
@@ -44,7 +44,7 @@ type Success struct {
 // retryCheck is one comparison of the manifest with the ledger.
 type retryCheck struct {
 	cfg      *Config
-	line     *Line
+	inv      *Invocation
 	manifest *manifest
 	paths    *pathResolver
 	scanner  *scanner
@@ -55,13 +55,13 @@ type retryCheck struct {
 
 // checkRetries asks the ledger for tasks that have succeeded in a retry since the manifest got their outcome, and updates their entries. It returns
 // the manifest paths of the items that must now be fetched or run again.
-func (f *Folder) checkRetries(ctx context.Context, line *Line) map[string]bool {
+func (f *Folder) checkRetries(ctx context.Context, inv *Invocation) map[string]bool {
 	m := f.store.manifest
-	if line.Ledger == nil || line.IsAlwaysDue || !m.hasJobNotes() {
+	if inv.Ledger == nil || inv.AlwaysRuns || !m.hasJobNotes() {
 		return nil
 	}
-	c := &retryCheck{cfg: &f.Config, line: line, manifest: m, paths: f.paths, scanner: f.scanner, changed: map[string]bool{}}
-	versions := line.Ledger.Versions(ctx)
+	c := &retryCheck{cfg: &f.Config, inv: inv, manifest: m, paths: f.paths, scanner: f.scanner, changed: map[string]bool{}}
+	versions := inv.Ledger.Versions(ctx)
 	for _, job := range slices.Sorted(maps.Keys(versions)) {
 		note, isOurs := m.noteOf(job)
 		if !isOurs || note.version == versions[job].Tag {
@@ -83,27 +83,27 @@ func (f *Folder) checkRetries(ctx context.Context, line *Line) map[string]bool {
 // otherwise set to run again. Results in place and results that the user has edited stay, with a message. An entry that is done also
 // runs again if its task may have had other work than the submitted one.
 func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote, version JobVersion) error {
-	successes, err := c.line.Ledger.Successes(ctx, job)
+	successes, err := c.inv.Ledger.Successes(ctx, job)
 	if err != nil {
 		return err
 	}
-	overtaken := c.supersededBy(job, successes)
-	if len(overtaken) == 0 && version.Edits.Count == 0 {
+	superseded := c.supersededBy(job, successes)
+	if len(superseded) == 0 && version.Edits.Count == 0 {
 		return nil
 	}
-	inputs, err := c.line.jobInputs(ctx, job)
+	inputs, err := c.inv.jobInputs(ctx, job)
 	if err != nil {
 		return err
 	}
 	c.indexItems()
-	mayHaveOtherWork := inputs != note.inputs || version.Edits.Count > 1 // a second edit may have undone the first
-	isDraft := func(e *entry) bool { return mayHaveOtherWork && version.isEditedAt(e.last.fence) }
+	mayHaveOtherKey := inputs != note.inputs || version.Edits.Count > 1 // a second edit may have undone the first
+	isDraft := func(e *entry) bool { return mayHaveOtherKey && version.isEditedAt(e.last.fence) }
 	var inPlace, edited []string
-	for _, e := range overtaken {
-		receipt, isDelivered := unrecordedReceipt(ctx, c.line, c.scanner, &e)
+	for _, e := range superseded {
+		receipt, isDelivered := unrecordedReceipt(ctx, c.inv, c.scanner, &e)
 		switch {
-		case isDelivered && c.manifest.hasWorkOf(receipt.Job, &e):
-			e.acceptInPlace(c.scanner.tagResult(receipt.snapshot(e.path)))
+		case isDelivered && c.manifest.jobHasKeyOf(receipt.Job, &e):
+			e.markDoneInPlace(c.scanner.tagResult(receipt.snapshot(e.path)))
 		case e.isDoneInPlace():
 			inPlace = append(inPlace, e.path)
 		case c.hasEditedResult(ctx, &e):
@@ -121,21 +121,21 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 		c.manifest.put(e)
 	}
 	c.sayNotFetched(job, inPlace, edited)
-	c.rerunDrafts(job, isDraft, overtaken)
+	c.rerunDrafts(job, isDraft, superseded)
 	return nil
 }
 
 // rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose work may differ from the command line's. It skips
 // the overtaken entries, which compareJob has dealt with, and work in place, which would get a second pass.
-func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, overtaken []entry) {
-	isOvertaken := map[string]bool{}
-	for _, e := range overtaken {
-		isOvertaken[e.path] = true
+func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, superseded []entry) {
+	isSuperseded := map[string]bool{}
+	for _, e := range superseded {
+		isSuperseded[e.path] = true
 	}
 	var drafts []entry
 	for _, e := range c.manifest.entries {
-		isDoneByJob := e.state == stateDone && e.last.job == job && !e.hasUnknownWork()
-		if isDoneByJob && isDraft(e) && !isOvertaken[e.path] && !e.isDoneInPlace() {
+		isDoneByJob := e.state == stateDone && e.last.job == job && !e.hasInvalidKey()
+		if isDoneByJob && isDraft(e) && !isSuperseded[e.path] && !e.isDoneInPlace() {
 			drafts = append(drafts, *e)
 		}
 	}
@@ -148,7 +148,7 @@ func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, over
 
 // supersededBy returns copies of the entries whose last attempt was in job, and whose task has a success with a higher fencing token. The copies
 // carry that token.
-func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (overtaken []entry) {
+func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (superseded []entry) {
 	ofShard, ofPath := map[int]task.Fence{}, map[string]task.Fence{}
 	for _, s := range successes {
 		if c.cfg.HasRows {
@@ -169,10 +169,10 @@ func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (overtake
 		if fence > e.last.fence && !isUnknown {
 			later := *e
 			later.last.fence = fence
-			overtaken = append(overtaken, later)
+			superseded = append(superseded, later)
 		}
 	}
-	return overtaken
+	return superseded
 }
 
 // indexItems builds c.items on the first call.
@@ -180,8 +180,8 @@ func (c *retryCheck) indexItems() {
 	if c.items != nil {
 		return
 	}
-	c.items = make(map[string]Item, len(c.line.Items))
-	for _, item := range c.line.Items {
+	c.items = make(map[string]Item, len(c.inv.Items))
+	for _, item := range c.inv.Items {
 		c.items[c.paths.rel(item.Path)] = item
 	}
 }
@@ -197,7 +197,7 @@ func (c *retryCheck) showSource(path string) string {
 // isDoneInPlace reports whether a result has replaced the source of an entry. A retry then gets that result as its input.
 func (e *entry) isDoneInPlace() bool {
 	_, inPlace := e.inPlaceResult()
-	return inPlace && (e.state == stateDone || slices.Contains(e.appliedWork, e.work))
+	return inPlace && (e.state == stateDone || slices.Contains(e.appliedKeys, e.cacheKey))
 }
 
 // hasEditedResult reports whether a person has changed a result of a finished item.
@@ -207,7 +207,7 @@ func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry) bool {
 		if err != nil || there.mayMatch(ctx, r) {
 			return false
 		}
-		return !c.line.isDeliveredBy(ctx, e.last.job, c.scanner, r.path)
+		return !c.inv.isDeliveredBy(ctx, e.last.job, c.scanner, r.path)
 	})
 }
 
@@ -215,7 +215,7 @@ func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry) bool {
 // it is at that moment, so even an edit that was undone may have reached the task.
 func (c *retryCheck) isUntouched(e *entry) bool {
 	item, isListed := c.items[e.path]
-	if !isListed || item.Lack != "" || e.work != item.workKey(c.line.Work) {
+	if !isListed || item.MissingInput != "" || e.cacheKey != item.itemKey(c.inv.CacheKey) {
 		return false
 	}
 	now, err := c.scanner.stampOf(item)
@@ -243,7 +243,7 @@ func (r *manifest) reopen(e *entry) {
 func (e *entry) forceRerun() {
 	switch e.state {
 	case stateDone:
-		e.work = unknownWork
+		e.cacheKey = unknownKey
 	case stateFailed: // a schedule would skip it; a result that retry has delivered may still be adopted
 		e.state = stateNew
 	}
@@ -265,7 +265,7 @@ func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
 // if the run had no jobs.
 func (r *syncRun) followRetries(ctx context.Context, p *Plan, perJob int) error {
 	for r.jobs > 0 {
-		changed := r.checkRetries(ctx, r.line)
+		changed := r.checkRetries(ctx, r.inv)
 		if len(changed) == 0 {
 			r.manifest.dropUnusedNotes()
 			return r.store.save()
@@ -281,7 +281,7 @@ func (r *syncRun) followRetries(ctx context.Context, p *Plan, perJob int) error 
 // as failed.
 func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJob int) error {
 	if r.cfg.HasRows {
-		r.scanner.indexRows(r.line)
+		r.scanner.indexRows(r.inv)
 	}
 	r.owners.load()
 	steps, printed := r.resetItems(p, paths)
@@ -295,7 +295,7 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 	})
 	r.replan(ctx, unfinished)
 	r.recordSteps(ctx, p, unfinished)
-	for _, some := range r.line.splitIntoJobs((&Plan{Steps: unfinished}).With(Start), perJob) {
+	for _, some := range r.inv.splitIntoJobs((&Plan{Steps: unfinished}).StepsWith(Start), perJob) {
 		if err := r.runSteps(ctx, some); err != nil {
 			return err
 		}
@@ -312,7 +312,7 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 // of the rows that were already printed.
 func (r *syncRun) resetItems(p *Plan, paths map[string]bool) (steps []*Step, printed []string) {
 	planned := p.stepsBySource()
-	for place, item := range r.line.Items {
+	for index, item := range r.inv.Items {
 		path := r.paths.rel(item.Path)
 		if !paths[path] {
 			continue
@@ -327,7 +327,7 @@ func (r *syncRun) resetItems(p *Plan, paths map[string]bool) (steps []*Step, pri
 		delete(r.made, path)
 		delete(r.failed, path)
 		r.printer.add(item.Name, nil)
-		if place < r.printer.next {
+		if index < r.printer.next {
 			printed = append(printed, path)
 		}
 	}

@@ -33,9 +33,9 @@ type ledgerJob struct {
 	edits   task.Edits
 }
 
-func (l *fakeLedger) serve(line *Line) {
-	line.Ledger = l
-	line.ReceiptAt = func(path string) Receipt { return l.receipts[path] }
+func (l *fakeLedger) serve(inv *Invocation) {
+	inv.Ledger = l
+	inv.ReceiptAt = func(path string) Receipt { return l.receipts[path] }
 }
 
 func (l *fakeLedger) job(id task.JobID) *ledgerJob {
@@ -84,7 +84,7 @@ func (l *fakeLedger) Versions(context.Context) map[task.JobID]JobVersion {
 	return versions
 }
 
-func (l *fakeLedger) Work(_ context.Context, id task.JobID) (string, error) {
+func (l *fakeLedger) JobDigest(_ context.Context, id task.JobID) (string, error) {
 	l.requests++
 	return fmt.Sprint(l.job(id).updates), nil
 }
@@ -399,7 +399,7 @@ func TestNotesOfJobsAreBounded(t *testing.T) {
 	r, err := readManifest(w.path(w.recordName()))
 	w.must(err)
 	for i := range maxUnusedNotes + 1 {
-		r.putNote(task.JobID(fmt.Sprint("old", i)), jobNote{work: "w", inputs: "i"})
+		r.putNote(task.JobID(fmt.Sprint("old", i)), jobNote{cacheKey: "w", inputs: "i"})
 	}
 	w.must(r.save())
 	w.write("b.src", "2")

@@ -77,7 +77,7 @@ func (sc *scanner) stampOf(i Item) (Stamp, error) {
 
 // isRowWithMissingInput reports whether the item is a row that lacks an input. Such a row is refused without a look at the manifest or its results,
 // because a wrong folder can leave a million rows without their files. A file is different: it may be gone, or be a result.
-func (i Item) isRowWithMissingInput() bool { return i.Row != nil && i.Lack != "" }
+func (i Item) isRowWithMissingInput() bool { return i.Row != nil && i.MissingInput != "" }
 
 // hasFiles reports whether the item is a file, or a row with input files of its own.
 func (i Item) hasFiles() bool { return i.Row == nil || len(i.Row.Files) > 0 || i.Row.Parts != nil }
@@ -150,12 +150,12 @@ func (sc *scanner) stampOfList(files []File, cache scanCache) listStamp {
 }
 
 // indexRows builds the index that lets fileAt find rows by their manifest paths, unless it exists. A run with nothing to do does not need it.
-func (sc *scanner) indexRows(line *Line) {
+func (sc *scanner) indexRows(inv *Invocation) {
 	if sc.rows != nil {
 		return
 	}
-	sc.rows = make(map[string]*Row, len(line.Items))
-	for _, item := range line.Items {
+	sc.rows = make(map[string]*Row, len(inv.Items))
+	for _, item := range inv.Items {
 		sc.rows[sc.paths.rel(item.Path)] = item.Row
 	}
 }
@@ -218,7 +218,7 @@ func (pl *planner) refuseRowInPlace(s *Step) {
 
 // indexFiles returns an index of files by their manifest paths.
 func (sc *scanner) indexFiles(files []File) pathMap[File] {
-	return sc.cacheFor(files).listPlaces.get(idOf(files), func() pathMap[File] {
+	return sc.cacheFor(files).listIndexes.get(idOf(files), func() pathMap[File] {
 		index := newPathMap[File](sc.paths.pathMatcher)
 		for _, own := range files {
 			index.add(sc.paths.rel(own.Path), own)

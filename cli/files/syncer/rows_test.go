@@ -69,7 +69,7 @@ func TestRenamedListKeepsItsCachedOutput(t *testing.T) {
 	s := newSweep(t, 0, "%.out")
 	s.wantRuns(2, "a", "b")
 	old := s.packs()[0]
-	s.cfg.Key = "renamed"
+	s.cfg.ManifestKey = "renamed"
 	s.wantRuns(0, "a", "b")
 	s.must(os.Remove(old))
 	s.wantRuns(0, "b", "a")
@@ -94,8 +94,8 @@ func TestAdoptedRowRunsWhenItsOutputIsWanted(t *testing.T) {
 func TestRowsWithoutTheirFilesFailWithoutASearchForResults(t *testing.T) {
 	s := newSweep(t, 0, "%.out")
 	s.wantRuns(1, "a")
-	for _, key := range []string{s.cfg.Key, "renamed"} {
-		s.cfg.Key = key
+	for _, key := range []string{s.cfg.ManifestKey, "renamed"} {
+		s.cfg.ManifestKey = key
 		s.lacking, s.searches = true, 0
 		if sum := s.wantRuns(0, "a", "b"); sum.NewlyFailed != 2 || s.searches > 0 {
 			t.Errorf("%s: %+v after %d searches", key, sum, s.searches)

@@ -17,7 +17,7 @@ type Runner interface {
 	// MaxBytes returns how large the sources of one job may be together, if it is for some of these items.
 	MaxBytes(ctx context.Context, items []string) int64
 	// Submit starts a job for some items. Each row must be the shard with the number of its place among them. work is Line.Work as it is now.
-	Submit(ctx context.Context, items []string) (job task.JobID, work string, err error)
+	Submit(ctx context.Context, items []string) (job task.JobID, cacheKey string, err error)
 	// Collect hands the results and failures of a job to d, until the job has ended. For the job of an earlier run, it is no error if the job
 	// or its results are gone. Results that were postponed are no error either.
 	Collect(ctx context.Context, job task.JobID, d *Delivery) error
@@ -28,13 +28,13 @@ type Runner interface {
 // syncRun executes one plan, and gathers what has happened for the summary.
 type syncRun struct {
 	cfg        *Config
-	line       *Line
+	inv        *Invocation
 	runner     Runner
 	hashBudget hashBudget // for each job
 
-	planAgain    func(context.Context, Line) (*Plan, error)
+	planAgain    func(context.Context, Invocation) (*Plan, error)
 	planner      *planner // for single items
-	checkRetries func(context.Context, *Line) map[string]bool
+	checkRetries func(context.Context, *Invocation) map[string]bool
 
 	store    *store
 	manifest *manifest // that of store
@@ -52,7 +52,7 @@ type syncRun struct {
 	made           map[string]bool   // the manifest paths of the sources whose results this run has delivered
 	changed        []string          // the watched files that have changed during a job
 	isOfEarlierRun bool              // as in Summary
-	hasOtherWork   bool              // a job has got other inputs than the plan had
+	keyChanged     bool              // a job has got other inputs than the plan had
 	undelivered    map[string]bool   // the sources whose results wait in their jobs
 	failed         map[string]string // the failures to report, by source
 
@@ -65,10 +65,10 @@ type syncRun struct {
 func newSyncRun(f *Folder, p *Plan, runner Runner) *syncRun {
 	return &syncRun{
 		cfg:          &f.Config,
-		line:         &p.line,
+		inv:          &p.inv,
 		runner:       runner,
 		planAgain:    f.planFromManifest,
-		planner:      newPlanner(f, p.line),
+		planner:      newPlanner(f, p.inv),
 		checkRetries: f.checkRetries,
 		hashBudget:   f.hashBudget,
 		store:        f.store,
@@ -80,7 +80,7 @@ func newSyncRun(f *Folder, p *Plan, runner Runner) *syncRun {
 		written:      f.Written,
 		replaced:     f.Replaced(),
 		reviewer:     newReviewer(f, p),
-		printer:      &printer{line: &p.line, store: f.store, paths: f.paths},
+		printer:      &printer{inv: &p.inv, store: f.store, paths: f.paths},
 		made:         map[string]bool{},
 		undelivered:  map[string]bool{},
 		failed:       map[string]string{},
@@ -92,7 +92,7 @@ func newSyncRun(f *Folder, p *Plan, runner Runner) *syncRun {
 func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, error) {
 	err := r.continueJobs(ctx, p)
 	if err == nil {
-		r.recordWorkAlias(&p.line)
+		r.recordKeyAlias(&p.inv)
 		r.recordSteps(ctx, p, p.Steps)
 		err = cmp.Or(r.store.save(), context.Cause(ctx))
 	}
@@ -100,11 +100,11 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 		r.printer.begin(p)
 		err = r.printer.printReady()
 	}
-	steps := p.With(Start)
+	steps := p.StepsWith(Start)
 	if len(steps) > 0 && err == nil {
 		r.sayMissingInputs(p)
 	}
-	jobs := p.line.splitIntoJobs(steps, perJob)
+	jobs := p.inv.splitIntoJobs(steps, perJob)
 	if len(jobs) > 1 && err == nil {
 		r.cfg.Detail("lanjobs: %d %s run in %d jobs, one after the other.", len(steps), r.cfg.itemsWord(), len(jobs))
 	}
@@ -126,7 +126,7 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 		err = cmp.Or(err, r.printRest(p))
 	}
 	if err == nil && r.cfg.HasRows && !r.cfg.DryRun {
-		r.tidy(ctx)
+		r.cleanUpRows(ctx)
 	}
 	if err == nil {
 		r.deferLateChanges(ctx, p)
@@ -137,14 +137,14 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 // sayMissingInputs prints a note with the missing inputs of refused items. It comes before the work, which may take hours.
 func (r *syncRun) sayMissingInputs(p *Plan) {
 	const shown = 5
-	lacking := slices.DeleteFunc(p.With(Refuse), func(s *Step) bool { return s.Lack == "" })
+	lacking := slices.DeleteFunc(p.StepsWith(Refuse), func(s *Step) bool { return s.MissingInput == "" })
 	if len(lacking) > 0 {
-		r.cfg.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.Lack }), shown, "; "))
+		r.cfg.Say("lanjobs: note: %s. The rest runs.", wording.FirstFew(task.Map(lacking, func(s *Step) string { return s.MissingInput }), shown, "; "))
 	}
 }
 
-// tidy cleans up after a run over rows: it records the files that the command has written, and compacts the output cache. All jobs must have ended.
-func (r *syncRun) tidy(ctx context.Context) {
+// cleanUpRows cleans up after a run over rows: it records the files that the command has written, and compacts the output cache. All jobs must have ended.
+func (r *syncRun) cleanUpRows(ctx context.Context) {
 	r.written.noteAfterJobs(ctx, r.hashBudget)
 	if err := r.store.compactPacks(); err != nil {
 		r.cfg.Say("lanjobs: note: outdated output stays in %s: %v", task.ShowFile(r.store.packs.dir), err)
@@ -152,15 +152,15 @@ func (r *syncRun) tidy(ctx context.Context) {
 }
 
 // splitIntoJobs partitions steps into jobs: with Divide if that is set, and otherwise into chunks of perJob.
-func (l *Line) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
-	if l.Divide == nil {
+func (l *Invocation) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
+	if l.Partition == nil {
 		return slices.Collect(slices.Chunk(steps, perJob))
 	}
 	byName := map[string]*Step{}
 	for _, s := range steps {
 		byName[s.Name] = s
 	}
-	return task.Map(l.Divide(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
+	return task.Map(l.Partition(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
 		return task.Map(names, func(name string) *Step { return byName[name] })
 	})
 }
@@ -170,7 +170,7 @@ func (l *Line) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
 func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 	wanted := r.continuedByJob(p.Steps)
 	cancelled := map[task.JobID]bool{"": true}
-	outdated := task.Map(p.With(Start), func(s *Step) task.JobID { return r.manifest.get(s.source.path).job })
+	outdated := task.Map(p.StepsWith(Start), func(s *Step) task.JobID { return r.manifest.get(s.source.path).job })
 	for _, job := range slices.Concat(outdated, p.abandoned) {
 		if wanted[job] == nil && !cancelled[job] {
 			r.runner.Cancel(ctx, job)
@@ -184,9 +184,9 @@ func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 		return err
 	}
 	if len(r.made) > 0 { // that job was this run, and a second one would repeat what the command does
-		r.isOfEarlierRun, p.line.IsAlwaysDue = p.line.IsAlwaysDue, false
+		r.isOfEarlierRun, p.inv.AlwaysRuns = p.inv.AlwaysRuns, false
 	}
-	next, err := r.planAgain(ctx, p.line)
+	next, err := r.planAgain(ctx, p.inv)
 	if err == nil {
 		*p = *next
 	}
@@ -196,7 +196,7 @@ func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 // continuedByJob groups the steps with the action Continue by their jobs.
 func (r *syncRun) continuedByJob(steps []*Step) map[task.JobID][]*Step {
 	byJob := map[task.JobID][]*Step{}
-	for _, s := range (&Plan{Steps: steps}).With(Continue) {
+	for _, s := range (&Plan{Steps: steps}).StepsWith(Continue) {
 		job := r.manifest.get(s.source.path).job
 		byJob[job] = append(byJob[job], s)
 	}
@@ -207,7 +207,7 @@ func (r *syncRun) continuedByJob(steps []*Step) map[task.JobID][]*Step {
 func (r *syncRun) collectContinued(ctx context.Context, steps []*Step) error {
 	byJob := r.continuedByJob(steps)
 	for _, job := range slices.Sorted(maps.Keys(byJob)) {
-		if err := r.collect(ctx, job, byJob[job], r.line.watch); err != nil {
+		if err := r.collect(ctx, job, byJob[job], r.inv.watch); err != nil {
 			return err
 		}
 	}
@@ -218,12 +218,12 @@ func (r *syncRun) collectContinued(ctx context.Context, steps []*Step) error {
 func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
 	defer r.scanner.beginScan()()
 	left := r.hashBudget
-	for _, s := range (&Plan{Steps: steps}).With(Keep, Adopt, Refuse) {
+	for _, s := range (&Plan{Steps: steps}).StepsWith(Keep, Adopt, Refuse) {
 		e := r.manifest.get(s.source.path)
 		switch s.Action {
 		case Refuse:
 			if ctx.Err() == nil { // Ctrl-C must not wait for a million of them
-				r.failOnce(e, s.Why, fmt.Sprint(s.source.Size, s.source.Modified, p.line.Work))
+				r.failOnce(e, s.Why, fmt.Sprint(s.source.Size, s.source.Modified, p.inv.CacheKey))
 			}
 			continue
 		case Adopt:
@@ -232,21 +232,21 @@ func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
 			}
 			r.adopt(ctx, &e, s, &left)
 		default:
-			r.refreshEntry(&e, s, &p.line)
+			r.refreshEntry(&e, s, &p.inv)
 		}
 		r.manifest.dropUndoEntry(e.path)
 		e.state = stateDone
-		e.work = s.workKey(p.line.Work)
+		e.cacheKey = s.itemKey(p.inv.CacheKey)
 		e.job = ""
 		e.note = s.verdict.String()
 		r.manifest.put(e)
 	}
 }
 
-// recordWorkAlias stores Line.Unnamed for Line.Work in the manifest, so that a later run recognises the same work after its folders were renamed.
-func (r *syncRun) recordWorkAlias(line *Line) {
-	e := entry{path: line.Work, state: stateWork, note: line.Unnamed}
-	if old := r.manifest.entries[e.key()]; line.Unnamed != "" && (old == nil || old.note != e.note) {
+// recordKeyAlias stores Line.Unnamed for Line.Work in the manifest, so that a later run recognises the same work after its folders were renamed.
+func (r *syncRun) recordKeyAlias(inv *Invocation) {
+	e := entry{path: inv.CacheKey, state: stateMeta, note: inv.KeyWithoutDirs}
+	if old := r.manifest.entries[e.key()]; inv.KeyWithoutDirs != "" && (old == nil || old.note != e.note) {
 		r.manifest.put(e)
 	}
 }
@@ -281,15 +281,15 @@ func (r *syncRun) adopt(ctx context.Context, e *entry, s *Step, left *hashBudget
 
 // refreshEntry gives e the current stamp of a source whose results are up to date. If the source is itself the result of this work in place, it also
 // records it as such.
-func (r *syncRun) refreshEntry(e *entry, s *Step, line *Line) {
-	if !r.owners.wasApplied(line, s.Item, s.source.sum) {
+func (r *syncRun) refreshEntry(e *entry, s *Step, inv *Invocation) {
+	if !r.owners.wasApplied(inv, s.Item, s.source.sum) {
 		e.Stamp = s.source.Stamp
 		return
 	}
 	e.snapshot = s.source
 	e.results = slices.DeleteFunc(slices.Clone(e.results), func(c snapshot) bool { return c.path == e.path || r.scanner.isGone(c.path) })
 	e.results = append(e.results, e.snapshot)
-	e.appliedWork, e.stopped = sortedSet(r.owners.appliedWork[e.sum]), ""
+	e.appliedKeys, e.stopped = sortedSet(r.owners.appliedKeys[e.sum]), ""
 }
 
 // sortedSet returns the union of lists, sorted and without duplicates.
@@ -305,7 +305,7 @@ func (sc *scanner) stillReady(steps []*Step) []*Step {
 		sc.recheckSource(s)
 		sc.checkSendable(s)
 	}
-	return (&Plan{Steps: steps}).With(Start)
+	return (&Plan{Steps: steps}).StepsWith(Start)
 }
 
 func namesOf(steps []*Step) []string { return task.Map(steps, func(s *Step) string { return s.Name }) }
@@ -343,18 +343,18 @@ func (r *syncRun) readyAmong(steps []*Step) []*Step {
 
 // runJob submits one job for steps, saves in the manifest that their entries await it, and collects its results.
 func (r *syncRun) runJob(ctx context.Context, steps []*Step) error {
-	left, endLook := r.hashBudget, r.scanner.beginScan()
+	left, endScan := r.hashBudget, r.scanner.beginScan()
 	sent := task.Map(steps, func(s *Step) entry { return r.sentEntry(ctx, s, &left) })
-	endLook()
-	watch := newWatch(r.line.Watched) // before Submit reads them
-	job, work, err := r.runner.Submit(ctx, namesOf(steps))
+	endScan()
+	watch := newWatch(r.inv.Watched) // before Submit reads them
+	job, cacheKey, err := r.runner.Submit(ctx, namesOf(steps))
 	if err != nil {
 		return r.resubmitUnchanged(ctx, steps, err)
 	}
-	r.hasOtherWork = r.hasOtherWork || work != r.line.Work
-	canUndo := r.line.canUndo(r.written)
+	r.keyChanged = r.keyChanged || cacheKey != r.inv.CacheKey
+	canUndo := r.inv.canUndo(r.written)
 	for shard, e := range sent {
-		e.work, e.job = steps[shard].workKey(work), job
+		e.cacheKey, e.job = steps[shard].itemKey(cacheKey), job
 		if r.cfg.HasRows {
 			e.shard, e.note = shard, watch.note
 		}
@@ -418,10 +418,10 @@ func (r *syncRun) sentEntry(ctx context.Context, s *Step, left *hashBudget) entr
 	e.last = attempt{}
 	e.output = nil
 	e.note = noteForRerun(e.note)
-	e.appliedWork, e.stopped = nil, ""
-	if passed := r.owners.appliedWork[sum]; len(passed) > 0 { // this must outlast a job that fails
+	e.appliedKeys, e.stopped = nil, ""
+	if passed := r.owners.appliedKeys[sum]; len(passed) > 0 { // this must outlast a job that fails
 		e.oldResults, e.results = e.allResults(), []snapshot{e.snapshot}
-		e.appliedWork = sortedSet(passed)
+		e.appliedKeys = sortedSet(passed)
 	}
 	return e
 }
@@ -430,7 +430,7 @@ func (r *syncRun) sentEntry(ctx context.Context, s *Step, left *hashBudget) entr
 // jobs.
 func (r *syncRun) collect(ctx context.Context, job task.JobID, steps []*Step, w watch) error {
 	r.jobs++
-	r.noteJob(ctx, job, r.manifest.get(steps[0].source.path).work)
+	r.noteJob(ctx, job, r.manifest.get(steps[0].source.path).cacheKey)
 	d := newDelivery(r, steps, w)
 	if !d.fetchesRetries { // no comparison has seen the outcomes that arrive now
 		r.manifest.forgetVersion(job)

@@ -111,7 +111,7 @@ func TestTwoSourcesDoNotShareAResult(t *testing.T) {
 func TestLineNoticesThatAnotherHasReplacedItsResult(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	for _, line := range []string{"x", "y", "x"} {
-		w.cfg.Key, w.work = line, line
+		w.cfg.ManifestKey, w.work = line, line
 		w.wantRun(oneMade)
 		w.wantFile("a.out", line+"(1)")
 	}
@@ -123,7 +123,7 @@ func TestTwoLinesDoNotFeedEachOther(t *testing.T) {
 		w.cfg.Force, w.cfg.SecondPass = true, true
 		for _, want := range []Summary{oneMade, {Done: 1}, {Done: 1}} {
 			for _, line := range []string{"x", "y"} {
-				w.cfg.Key, w.work, w.results = line, line, []string{strings.ReplaceAll(result, "LINE", line)}
+				w.cfg.ManifestKey, w.work, w.results = line, line, []string{strings.ReplaceAll(result, "LINE", line)}
 				w.wantRun(want)
 			}
 		}

@@ -56,7 +56,7 @@ type scanCache struct {
 	listStamps     *memo[listID, listStamp]
 	listSums       *memo[listID, listSum]
 	listOpenErrors *memo[listID, openFailure]
-	listPlaces     *memo[listID, pathMap[File]]
+	listIndexes    *memo[listID, pathMap[File]]
 	listWriters    *memo[listID, bool]
 }
 
@@ -80,7 +80,7 @@ func (sc *scanner) beginScan() (end func()) {
 		listStamps:     new(memo[listID, listStamp]),
 		listSums:       new(memo[listID, listSum]),
 		listOpenErrors: new(memo[listID, openFailure]),
-		listPlaces:     new(memo[listID, pathMap[File]]),
+		listIndexes:    new(memo[listID, pathMap[File]]),
 		listWriters:    new(memo[listID, bool]),
 	}
 	return func() { sc.cache = outer }

@@ -112,7 +112,7 @@ func TestNewContentInPlaceGetsAFirstPass(t *testing.T) {
 
 func TestSecondPassOfAnotherCommandNeedsConsent(t *testing.T) {
 	w := processedWorld(t)
-	w.cfg.Key = "another command"
+	w.cfg.ManifestKey = "another command"
 	w.wantRun(oneRefused)
 }
 

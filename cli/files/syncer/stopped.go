@@ -10,9 +10,9 @@ import (
 // A task may succeed although it was told to stop, or although a program that read its output was killed. What it has left may be cut off,
 // and no check would show that. So the manifest notes it, and such a result never replaces its source, nor any file that is not kept.
 
-// Stopped notes that an item's task has succeeded after it was told to stop, so that its results may be incomplete. An empty reason is ignored. Call
+// NoteStopped notes that an item's task has succeeded after it was told to stop, so that its results may be incomplete. An empty reason is ignored. Call
 // it before Expect and RecordOutput, if possible.
-func (d *Delivery) Stopped(item string, reason task.StopReason) {
+func (d *Delivery) NoteStopped(item string, reason task.StopReason) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	s := d.steps[item]

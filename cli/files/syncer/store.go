@@ -25,9 +25,9 @@ type store struct {
 }
 
 func newStore(cfg *Config) *store {
-	st := &store{cfg: cfg, packs: newPacks(manifestBase(cfg.Dir, cfg.Key) + manifestSuffix)}
-	if cfg.FormerKey != "" && cfg.FormerKey != cfg.Key {
-		st.formerManifest = manifestBase(cfg.Dir, cfg.FormerKey) + manifestSuffix
+	st := &store{cfg: cfg, packs: newPacks(manifestBase(cfg.Dir, cfg.ManifestKey) + manifestSuffix)}
+	if cfg.FormerManifestKey != "" && cfg.FormerManifestKey != cfg.ManifestKey {
+		st.formerManifest = manifestBase(cfg.Dir, cfg.FormerManifestKey) + manifestSuffix
 	}
 	return st
 }
@@ -48,9 +48,9 @@ func HasManifest(dir, key string) bool {
 
 // lockAll locks the manifests of Config.Key and Config.FormerKey. It waits while another run holds either lock.
 func (st *store) lockAll(ctx context.Context) error {
-	keys := []string{st.cfg.Key}
+	keys := []string{st.cfg.ManifestKey}
 	if st.formerManifest != "" {
-		keys = append(keys, st.cfg.FormerKey)
+		keys = append(keys, st.cfg.FormerManifestKey)
 	}
 	slices.Sort(keys) // or two runs could each wait for the other's lock
 	for _, key := range keys {
@@ -93,7 +93,7 @@ func (st *store) lock(ctx context.Context, path string) error {
 
 // read loads the manifest, and prints a note if the file is damaged.
 func (st *store) read() (err error) {
-	st.manifest, err = readManifest(manifestBase(st.cfg.Dir, st.cfg.Key) + manifestSuffix)
+	st.manifest, err = readManifest(manifestBase(st.cfg.Dir, st.cfg.ManifestKey) + manifestSuffix)
 	if err != nil {
 		return err
 	}

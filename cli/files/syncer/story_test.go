@@ -238,7 +238,7 @@ func (s *story) bringResultsAlong() {
 
 // runWithoutTheDisk starts a run while an empty mount point is in place of the results.
 func (s *story) runWithoutTheDisk() {
-	if _, known := readMountNote(mounts{dir: s.cfg.Memory}.fileOf(s.cfg.Dir)); !known { // no run has seen the results here
+	if _, known := readMountNote(mounts{dir: s.cfg.MountsDir}.fileOf(s.cfg.Dir)); !known { // no run has seen the results here
 		return
 	}
 	real, away := WithoutLinks(s.cfg.Dir), s.newFolder()

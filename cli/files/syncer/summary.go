@@ -58,7 +58,7 @@ func (r *syncRun) addSizes(p *Plan, sum *Summary) {
 	if len(r.made) == 0 {
 		return
 	}
-	for _, item := range p.line.Items {
+	for _, item := range p.inv.Items {
 		path := r.paths.rel(item.Path)
 		if !r.made[path] {
 			continue
@@ -81,8 +81,8 @@ func (r *syncRun) addSizes(p *Plan, sum *Summary) {
 func (r *syncRun) report(p *Plan) Summary {
 	sum := Summary{Done: p.Current, Doubtful: len(p.orphans), Made: len(r.made), Jobs: r.jobs, Replaced: r.replaced.Count()}
 	sum.WithoutOutput = r.printer.missing
-	sum.IsMixed, sum.IsOfEarlierRun = r.hasOtherWork, r.isOfEarlierRun
-	p.Changed = sortedSet(r.changed, namesOfFiles(p.line.withoutRewritten(p.line.watch.changed())))
+	sum.IsMixed, sum.IsOfEarlierRun = r.keyChanged, r.isOfEarlierRun
+	p.Changed = sortedSet(r.changed, namesOfFiles(p.inv.withoutRewritten(p.inv.watch.changed())))
 	p.Kept = r.kept
 	r.addSizes(p, &sum)
 	named := map[string]int{}
@@ -141,14 +141,14 @@ func (r *syncRun) warnOfWaiting(steps []*Step) {
 		alike := byReason[why]
 		text := fmt.Sprintf("lanjobs: %s waits for the next run: %s.", alike[0].Show(), why)
 		if len(alike) > 1 {
-			text += " The same holds for " + showSome(alike[1:]) + "."
+			text += " The same holds for " + showSteps(alike[1:]) + "."
 		}
 		r.cfg.Warn("%s", text)
 	}
 }
 
-// showSome formats the names of the first few steps, and the number of the others, for a message.
-func showSome(steps []*Step) string {
+// showSteps formats the names of the first few steps, and the number of the others, for a message.
+func showSteps(steps []*Step) string {
 	return wording.FirstFew(task.Map(steps, (*Step).Show), namedAtTerminal, ", ")
 }
 

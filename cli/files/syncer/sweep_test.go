@@ -67,19 +67,19 @@ func (s *sweep) sync() (Summary, error) {
 	if s.large {
 		f.hashBudget = 0
 	}
-	line := Line{Work: s.workNow(), Watched: []File{{script, s.path(script)}}, Results: func(id string) ([]string, bool) {
+	inv := Invocation{CacheKey: s.workNow(), Watched: []File{{script, s.path(script)}}, Results: func(id string) ([]string, bool) {
 		s.searches++
 		names := s.resultsOf(id)
 		isMissing := func(name string) bool { return !exists(s.path(name)) }
 		return task.Map(names, s.path), len(names) > 0 && !slices.ContainsFunc(names, isMissing)
 	}}
-	line.MayBeOutputs = s.mayBeOutputs
-	s.ledger.serve(&line)
+	inv.MayBeOutputs = s.mayBeOutputs
+	s.ledger.serve(&inv)
 	for name := range s.mayBeOutputs {
-		line.Watched = append(line.Watched, File{name, s.path(name)})
+		inv.Watched = append(inv.Watched, File{name, s.path(name)})
 	}
 	if !s.quiet {
-		line.Printer = s
+		inv.Printer = s
 	}
 	seen := map[string]int{}
 	for _, text := range s.rows {
@@ -90,11 +90,11 @@ func (s *sweep) sync() (Summary, error) {
 		}
 		item := f.RowItem(fmt.Sprint(text, ".", seen[text]), row)
 		if s.lacking {
-			item.Lack = "its file is missing"
+			item.MissingInput = "its file is missing"
 		}
-		line.Items = append(line.Items, item)
+		inv.Items = append(inv.Items, item)
 	}
-	plan, err := f.Plan(s.t.Context(), line)
+	plan, err := f.Plan(s.t.Context(), inv)
 	s.must(err)
 	return f.Run(s.t.Context(), plan, s, 3)
 }
@@ -105,8 +105,8 @@ func (s *sweep) AtEnd() bool  { return s.isTable }
 func (s *sweep) Flush() error { return nil }
 
 func (s *sweep) Print(o Outcome) error {
-	if o.Place != len(s.printed) {
-		s.t.Fatalf("row %d is printed after %q", o.Place, s.printed)
+	if o.Index != len(s.printed) {
+		s.t.Fatalf("row %d is printed after %q", o.Index, s.printed)
 	}
 	var text []byte
 	if o.Output != nil {
@@ -138,7 +138,7 @@ func (s *sweep) Collect(ctx context.Context, id task.JobID, d *Delivery) error {
 			j.output[shard] = fmt.Sprint(s.answerOf(j.work+s.read(script), row), "#", s.runs)
 		}
 		if !strings.Contains(j.output[shard], "bad") {
-			d.Attempted(d.RowAt(shard), s.ledger.succeed(id, Success{Shard: shard}))
+			d.NoteFence(d.RowAt(shard), s.ledger.succeed(id, Success{Shard: shard}))
 		}
 		for _, step := range s.stepsOf(ctx, d, shard, j.output[shard]) {
 			if err := s.between(); err != nil {
@@ -155,16 +155,16 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 	item, fails := d.RowAt(shard), strings.Contains(output, "bad")
 	text, number, _ := strings.Cut(output, "#")
 	answer := func() {
-		out := Printed{Stdout: strings.NewReader(text), Stderr: strings.NewReader("#" + number), IsAll: !fails && len(s.results) == 0}
+		out := TaskOutput{Stdout: strings.NewReader(text), Stderr: strings.NewReader("#" + number), CompletesRow: !fails && len(s.results) == 0}
 		if fails {
-			out.IsFailure, out.Facts = true, []byte(failedFacts)
+			out.IsFailure, out.Metadata = true, []byte(failedFacts)
 		}
 		s.must(d.RecordOutput(ctx, shard, out))
-		d.Stopped(item, s.stop)
+		d.NoteStopped(item, s.stop)
 	}
 	switch {
 	case fails:
-		return []func(){answer, func() { d.Failed(ctx, item, "exit 1") }}
+		return []func(){answer, func() { d.NoteFailure(ctx, item, "exit 1") }}
 	case len(s.results) == 0 || item == "":
 		return []func(){answer}
 	}
@@ -176,7 +176,7 @@ func (s *sweep) stepsOf(ctx context.Context, d *Delivery, shard int, output stri
 		func() { arrived = s.deliver(ctx, d, item, result, text) },
 		func() {
 			if arrived {
-				s.must(d.Arrived([]string{item}))
+				s.must(d.Commit([]string{item}))
 			}
 		},
 	}
@@ -203,11 +203,11 @@ func (s *sweep) editList() {
 	case n == 6:
 		s.work = fmt.Sprint("w", s.rand.IntN(3))
 	case n == 7:
-		s.cfg.Key = fmt.Sprint("list", s.rand.IntN(2))
+		s.cfg.ManifestKey = fmt.Sprint("list", s.rand.IntN(2))
 	case n == 8 && len(s.packs()) > 0:
 		s.damage(s.packs()[s.rand.IntN(len(s.packs()))])
 	}
-	s.tell("has %s %s %q", s.cfg.Key, s.work, s.rows)
+	s.tell("has %s %s %q", s.cfg.ManifestKey, s.work, s.rows)
 }
 
 func (s *sweep) damage(pack string) {

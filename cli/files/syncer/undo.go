@@ -14,22 +14,24 @@ import (
 const undoPrefix = "earlier "
 
 // undoEntry returns the undo entry of the source at path, or nil.
-func (r *manifest) undoEntry(path string) *entry { return r.lookup(undoPrefix+path, stateWork) }
+func (r *manifest) undoEntry(path string) *entry { return r.lookup(undoPrefix+path, stateMeta) }
 
 // canUndo reports whether undo entries can be trusted. They cannot if a failed task may have overwritten reports, or a file that the command names.
-func (l *Line) canUndo(written *WrittenFiles) bool { return !l.WritesMore && !written.anyExists() }
+func (l *Invocation) canUndo(written *WrittenFiles) bool {
+	return !l.HasSideEffects && !written.anyExists()
+}
 
 // saveUndoEntry backs up an item's finished entry before next, the entry for a new job, replaces it. It does so only if next has other work or
 // another source checksum, and never for work in place or unknown work.
 func (r *manifest) saveUndoEntry(next *entry) {
 	e := r.get(next.path)
 	_, inPlace := e.inPlaceResult()
-	isOutdated := e.work != next.work || e.sum != next.sum
-	if e.state != stateDone || e.hasUnknownWork() || inPlace || !isOutdated {
+	isOutdated := e.cacheKey != next.cacheKey || e.sum != next.sum
+	if e.state != stateDone || e.hasInvalidKey() || inPlace || !isOutdated {
 		return
 	}
 	e.path = undoPrefix + e.path
-	e.state = stateWork
+	e.state = stateMeta
 	e.oldResults = nil
 	r.put(e)
 }
@@ -45,7 +47,7 @@ func (r *manifest) dropUndoEntry(path string) {
 // pending, and the jobs that the restored items were awaiting.
 func (pl *planner) restoreUndoEntries(ctx context.Context, pending []Item) (rest []Item, abandoned []task.JobID) {
 	hasEarlier := func(item Item) bool { return pl.manifest.undoEntry(pl.paths.rel(item.Path)) != nil }
-	if !slices.ContainsFunc(pending, hasEarlier) || !pl.line.canUndo(pl.written) {
+	if !slices.ContainsFunc(pending, hasEarlier) || !pl.inv.canUndo(pl.written) {
 		return pending, nil
 	}
 	for _, item := range pending {
@@ -56,7 +58,7 @@ func (pl *planner) restoreUndoEntries(ctx context.Context, pending []Item) (rest
 		}
 		e := *earlier
 		e.path, e.state = now.path, stateDone
-		e.oldResults = withoutAny(now.allResults(), e.results)
+		e.oldResults = subtractSnapshots(now.allResults(), e.results)
 		pl.manifest.put(e)
 		pl.manifest.dropUndoEntry(e.path)
 		if now.job != "" && !slices.Contains(abandoned, now.job) {
@@ -70,7 +72,7 @@ func (pl *planner) restoreUndoEntries(ctx context.Context, pending []Item) (rest
 // matchesUndoEntry reports whether an item's work, source and results are all as its undo entry, earlier, has recorded them.
 func (pl *planner) matchesUndoEntry(ctx context.Context, item Item, earlier *entry) bool {
 	source, err := pl.scanner.sourceAt(pl.paths.rel(item.Path))
-	if err != nil || item.Lack != "" || !pl.owners.load().isSameWork(pl.line, item, earlier.work) {
+	if err != nil || item.MissingInput != "" || !pl.owners.load().matchesCacheKey(pl.inv, item, earlier.cacheKey) {
 		return false
 	}
 	hasChanged := func(r snapshot) bool {

@@ -25,7 +25,7 @@ const (
 
 // staleFilter separates the items that need planning from those that match the manifest.
 type staleFilter struct {
-	line     *Line
+	inv      *Invocation
 	store    *store
 	paths    *pathResolver
 	scanner  *scanner
@@ -37,16 +37,16 @@ type staleFilter struct {
 // are added to suspects, and the change tags of results that were only touched are refreshed.
 func (sf *staleFilter) staleItems(ctx context.Context, items []Item) (rest []Item) {
 	entries := task.Map(items, func(item Item) *entry { return sf.store.manifest.entries[sf.paths.rel(item.Path)] })
-	glances := make([]freshness, len(items))
-	inParallel(ctx, len(items), func(i int) { glances[i] = sf.quickCheck(items[i], entries[i]) })
+	verdicts := make([]freshness, len(items))
+	inParallel(ctx, len(items), func(i int) { verdicts[i] = sf.quickCheck(items[i], entries[i]) })
 	for i, item := range items {
 		switch {
-		case glances[i] != needsPlanning && sf.store.lacksOutput(sf.line, entries[i]):
+		case verdicts[i] != needsPlanning && sf.store.lacksOutput(sf.inv, entries[i]):
 			rest = append(rest, item)
-		case glances[i] == upToDate:
-		case glances[i] == needsReview:
+		case verdicts[i] == upToDate:
+		case verdicts[i] == needsReview:
 			sf.suspects = append(sf.suspects, item)
-		case glances[i] == resultsTouched && sf.resultsExist(ctx, item, entries[i].results):
+		case verdicts[i] == resultsTouched && sf.resultsExist(ctx, item, entries[i].results):
 			e := *entries[i]
 			e.results = task.Map(e.results, sf.scanner.tagResult)
 			sf.store.manifest.put(e)
@@ -73,14 +73,14 @@ func inParallel(ctx context.Context, count int, do func(i int)) {
 
 // quickCheck compares an item's source and results with its entry by stat alone. e may be nil.
 func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
-	if e == nil || e.state != stateDone || e.work != item.workKey(sf.line.Work) || item.Lack != "" || sf.line.IsAlwaysDue {
+	if e == nil || e.state != stateDone || e.cacheKey != item.itemKey(sf.inv.CacheKey) || item.MissingInput != "" || sf.inv.AlwaysRuns {
 		return needsPlanning
 	}
 	stamp, err := sf.scanner.stampOf(item)
 	if err != nil || !stamp.Same(e.Stamp) {
 		return needsPlanning
 	}
-	isSuspect := !sf.line.needsNoReview(e)
+	isSuspect := !sf.inv.needsNoReview(e)
 	for _, r := range e.results {
 		now, err := StampOf(sf.paths.abs(r.path))
 		if err != nil || r.withChangeTag(now) != r {

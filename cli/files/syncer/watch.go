@@ -20,12 +20,12 @@ import (
 // These are the values of entry.work for entries whose tasks may have read other inputs than the command line has. No command line has them, so the
 // items run again.
 const (
-	unknownWork   = "unknown"
-	rewrittenWork = "rewritten" // the command itself may have given a file its new date
+	unknownKey   = "unknown"
+	rewrittenKey = "rewritten" // the command itself may have given a file its new date
 )
 
-// hasUnknownWork reports whether the entry's task may have read other inputs than recorded, so that the item must run again.
-func (e *entry) hasUnknownWork() bool { return e.work == unknownWork || e.work == rewrittenWork }
+// hasInvalidKey reports whether the entry's task may have read other inputs than recorded, so that the item must run again.
+func (e *entry) hasInvalidKey() bool { return e.cacheKey == unknownKey || e.cacheKey == rewrittenKey }
 
 // watchPrefix begins the note of a row whose job runs. The digest of the watched files follows.
 const watchPrefix = "@"
@@ -65,25 +65,25 @@ func (w watch) changedSince(earlier watch) (files []File) {
 }
 
 // watchedChangedSince reports whether a watched file has changed since the job of an entry was submitted.
-func (l *Line) watchedChangedSince(e *entry) bool {
+func (l *Invocation) watchedChangedSince(e *entry) bool {
 	return strings.HasPrefix(e.note, watchPrefix) && e.note != l.watch.note
 }
 
 // filesPerItem is how many watched files are checked for each item that ends. With more files, one check covers several items.
 const filesPerItem = 16
 
-// noteEnded queues a finished step for confirmEnded, and calls that when enough steps have gathered to amortize the check of the watched files. The
+// queueFinished queues a finished step for confirmEnded, and calls that when enough steps have gathered to amortize the check of the watched files. The
 // manifest must not be saved while steps are queued.
-func (d *Delivery) noteEnded(s *Step) {
+func (d *Delivery) queueFinished(s *Step) {
 	d.unconfirmed = append(d.unconfirmed, s)
 	if len(d.unconfirmed)*filesPerItem >= len(d.watch.files) {
-		d.confirmEnded()
+		d.confirmFinished()
 	}
 }
 
-// confirmEnded checks the watched files, and empties the queue of finished steps. It marks their items as outdated if their tasks may have read other
+// confirmFinished checks the watched files, and empties the queue of finished steps. It marks their items as outdated if their tasks may have read other
 // inputs, and otherwise drops their undo entries.
-func (d *Delivery) confirmEnded() {
+func (d *Delivery) confirmFinished() {
 	if len(d.unconfirmed) == 0 {
 		return
 	}
@@ -92,14 +92,14 @@ func (d *Delivery) confirmEnded() {
 	}
 	for _, s := range d.unconfirmed {
 		switch {
-		case d.run.line.RunsElsewhere:
-			d.outdate(s, unknownWork)
+		case d.run.inv.RunsElsewhere:
+			d.markStale(s, unknownKey)
 		case d.inputsChanged:
-			d.outdate(s, unknownWork)
-			d.sayChanged()
+			d.markStale(s, unknownKey)
+			d.warnInputsChanged()
 		case len(d.changed) > 0 && !s.wasRewritten:
-			d.outdate(s, rewrittenWork)
-			d.sayChanged()
+			d.markStale(s, rewrittenKey)
+			d.warnInputsChanged()
 		case d.run.made[s.source.path]:
 			d.run.manifest.dropUndoEntry(s.source.path)
 		}
@@ -117,12 +117,12 @@ func (d *Delivery) checkWatched() {
 	}
 	d.watch = now
 	d.changed = sortedSet(d.changed, namesOfFiles(changed))
-	d.inputsChanged = len(d.run.line.withoutRewritten(changed)) > 0
+	d.inputsChanged = len(d.run.inv.withoutRewritten(changed)) > 0
 }
 
 // withoutRewritten filters out, in place, the files that the command may have rewritten with the same content: those that still have their checksum
 // in MayBeOutputs.
-func (l *Line) withoutRewritten(files []File) []File {
+func (l *Invocation) withoutRewritten(files []File) []File {
 	return slices.DeleteFunc(files, func(file File) bool { return hasSum(context.Background(), file.Path, l.MayBeOutputs[file.Name]) })
 }
 
@@ -130,9 +130,9 @@ func namesOfFiles(files []File) []string {
 	return task.Map(files, func(file File) string { return file.Name })
 }
 
-// sayChanged warns that watched files have changed during the job. It does so once per run, and immediately, because the user may prefer to start
+// warnInputsChanged warns that watched files have changed during the job. It does so once per run, and immediately, because the user may prefer to start
 // afresh.
-func (d *Delivery) sayChanged() {
+func (d *Delivery) warnInputsChanged() {
 	const shown = 5
 	if len(d.run.changed) > 0 {
 		return
@@ -143,10 +143,10 @@ func (d *Delivery) sayChanged() {
 		wording.FirstFew(task.Map(d.changed, task.ShowFile), shown, ", "))
 }
 
-// outdate makes the next run repeat a finished item, by setting its entry's work to unknownWork or rewrittenWork.
-func (d *Delivery) outdate(s *Step, work string) {
+// markStale makes the next run repeat a finished item, by setting its entry's work to unknownWork or rewrittenWork.
+func (d *Delivery) markStale(s *Step, cacheKey string) {
 	e := d.run.manifest.get(s.source.path)
-	e.work = work
+	e.cacheKey = cacheKey
 	d.run.manifest.put(e)
 	delete(d.run.made, e.path)
 }
@@ -168,6 +168,6 @@ func (d *Delivery) wasTouched(s *Step, e *entry) bool {
 
 // save confirms the finished steps against the watched files, and then saves the manifest and the output cache.
 func (d *Delivery) save() error {
-	d.confirmEnded()
+	d.confirmFinished()
 	return d.run.store.save()
 }

@@ -59,7 +59,7 @@ type world struct {
 	leavesEmpty func(name string) bool
 	redirected  []string        // as in Line
 	stop        task.StopReason // why the tasks were told to stop
-	madeOutside func(ctx context.Context, item Item, path string, except task.Sum) *Outside
+	madeOutside func(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult
 	extra       Item  // has the Extra and the WasExtra of all items
 	plan        *Plan // of the latest run
 	ledger      *fakeLedger
@@ -77,7 +77,7 @@ func newWorld(t *testing.T, results ...string) *world {
 		between: func() error { return nil }, asleep: func() {}, placed: func(_, _ string) {},
 		refuses: func(string) error { return nil }, afterChange: func() {}, maxBytes: math.MaxInt64, in: t.TempDir(), now: time.Now()}
 	w.ledger = &fakeLedger{world: w, jobs: map[task.JobID]*ledgerJob{}, receipts: map[string]Receipt{}}
-	w.cfg = Config{Dir: w.in, Memory: t.TempDir(), Clock: w, Say: func(format string, args ...any) { fmt.Fprintf(&w.said, format+"\n", args...) }}
+	w.cfg = Config{Dir: w.in, MountsDir: t.TempDir(), Clock: w, Say: func(format string, args ...any) { fmt.Fprintf(&w.said, format+"\n", args...) }}
 	w.cfg.Warn = func(format string, args ...any) {
 		w.cfg.Say(format, args...)
 		fmt.Fprintf(&w.warned, format+"\n", args...)
@@ -157,7 +157,9 @@ func (w *world) wantKept(want ...string) {
 	}
 }
 
-func (w *world) recordName() string { return ManifestDir + "/" + Digest(w.cfg.Key) + manifestSuffix }
+func (w *world) recordName() string {
+	return ManifestDir + "/" + Digest(w.cfg.ManifestKey) + manifestSuffix
+}
 
 func (w *world) read(name string) string {
 	text, _ := os.ReadFile(w.path(name))
@@ -204,7 +206,7 @@ func (w *world) sync() (Summary, error) {
 	if !w.seesWriters {
 		f.writing = func() map[string]bool { return nil }
 	}
-	line := Line{Work: w.work, Unnamed: w.unnamed, Dirs: []string{w.in}, Checker: w.checker, KindOf: filepath.Ext, Results: func(item string) ([]string, bool) {
+	inv := Invocation{CacheKey: w.work, KeyWithoutDirs: w.unnamed, Dirs: []string{w.in}, Checker: w.checker, KindOf: filepath.Ext, Results: func(item string) ([]string, bool) {
 		if w.unpredictable {
 			return nil, false
 		}
@@ -214,19 +216,19 @@ func (w *world) sync() (Summary, error) {
 		}
 		return task.Map(w.resultsOf(item), w.resultPath), complete
 	}}
-	line.Redirected, line.MadeOutside = w.redirected, w.madeOutside
-	w.ledger.serve(&line)
+	inv.Redirected, inv.FindExternal = w.redirected, w.madeOutside
+	w.ledger.serve(&inv)
 	paths, _ := filepath.Glob(w.path("*.src"))
-	line.Items = task.Map(paths, func(path string) Item {
-		item := Item{Name: filepath.Base(path), Path: path, Extra: w.extra.Extra, WasExtra: w.extra.WasExtra}
+	inv.Items = task.Map(paths, func(path string) Item {
+		item := Item{Name: filepath.Base(path), Path: path, ExtraDigest: w.extra.ExtraDigest, MatchesLegacyExtra: w.extra.MatchesLegacyExtra}
 		if w.hasAbsoluteItems {
 			item.Name = path
 		}
 		return item
 	})
-	line.Accept = task.Map(w.accept, func(name string) File { return File{name, w.path(name)} })
-	line.Arrivals = func() []Item { return w.arrivalsSince(paths) }
-	plan, err := f.Plan(w.t.Context(), line)
+	inv.Accept = task.Map(w.accept, func(name string) File { return File{name, w.path(name)} })
+	inv.NewSources = func() []Item { return w.arrivalsSince(paths) }
+	plan, err := f.Plan(w.t.Context(), inv)
 	if err != nil {
 		return Summary{}, err
 	}
@@ -278,11 +280,11 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			step(func() { j.read[item] = w.read(filepath.Base(item)) })
 		}
 		if j.read[item] == "" || strings.Contains(j.read[item], "bad") {
-			step(func() { d.Failed(ctx, item, "exit 1") })
+			step(func() { d.NoteFailure(ctx, item, "exit 1") })
 			continue
 		}
 		made := j.work + "(" + j.read[item] + ")"
-		d.Attempted(item, w.ledger.succeed(id, Success{Path: w.path(item)}))
+		d.NoteFence(item, w.ledger.succeed(id, Success{Path: w.path(item)}))
 		text := func(name string) string {
 			if w.leavesEmpty != nil && w.leavesEmpty(name) {
 				return ""
@@ -292,14 +294,14 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 		result := func(name string) Result {
 			return Result{Path: w.resultPath(name), Folder: w.ownFolder, Size: int64(len(text(name))), Sum: filestore.SumOfText(text(name))}
 		}
-		d.Stopped(item, w.stop)
+		d.NoteStopped(item, w.stop)
 		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
 		complete := true
 		for _, name := range w.resultsOf(item) {
 			step(func() { complete = w.deliver(ctx, d, item, result(name), text(name)) && complete })
 		}
 		if complete {
-			step(func() { w.must(d.Arrived([]string{item})) })
+			step(func() { w.must(d.Commit([]string{item})) })
 		}
 	}
 	return err

@@ -55,9 +55,9 @@ func (w *WrittenFiles) anyExists() bool {
 	return false
 }
 
-// unconfirmedWork is the work of a written file that has got another date, and of which 0.8.0 has noted no checksum. It stays a written file only if
+// unconfirmedMark is the work of a written file that has got another date, and of which 0.8.0 has noted no checksum. It stays a written file only if
 // the next job writes it.
-const unconfirmedWork = "unsure"
+const unconfirmedMark = "unsure"
 
 // MayWrite takes the paths that the next job's command names, and marks as being written those that do not exist yet or are known as its output.
 // Other existing files stay inputs.
@@ -73,7 +73,7 @@ func (w *WrittenFiles) MayWrite(paths []string) {
 			e.snapshot = w.manifest.lookup(e.path, stateWritten).snapshot // its checksum holds if the job leaves it alone
 		case old != nil && old.sum == "" && old.Size > smallFile:
 			e.Stamp, _ = StampOf(path)
-			e.work = unconfirmedWork
+			e.cacheKey = unconfirmedMark
 		default:
 			continue
 		}
@@ -96,7 +96,7 @@ func (w *WrittenFiles) noteAfterJobs(ctx context.Context, left hashBudget) {
 	}
 	for _, e := range open {
 		stamp, err := StampOf(w.paths.abs(e.path))
-		if err != nil || e.work == unconfirmedWork && stamp.Same(e.Stamp) {
+		if err != nil || e.cacheKey == unconfirmedMark && stamp.Same(e.Stamp) {
 			w.manifest.drop(e)
 			continue
 		}
@@ -105,7 +105,7 @@ func (w *WrittenFiles) noteAfterJobs(ctx context.Context, left hashBudget) {
 		}
 		e.Stamp = stamp
 		e.note = ""
-		e.work = ""
+		e.cacheKey = ""
 		w.manifest.put(e)
 	}
 	for _, e := range unread { // 0.8.0 has read no large one

@@ -80,7 +80,7 @@ func (l *Library) isOutput(dir string) bool {
 
 // hasConverted reports whether a folder has the results of another command. Two commands would otherwise convert each other's results for ever.
 func (l *Library) hasConverted(dir string) bool {
-	return syncer.HasManifest(filepath.Join(l.dir, dir), l.Key())
+	return syncer.HasManifest(filepath.Join(l.dir, dir), l.ManifestKey())
 }
 
 func (l *Library) list(c *command.Call) error {
@@ -182,11 +182,11 @@ func (l *Library) Load(names []string) (*task.Spec, error) {
 // Dir implements series.Collection.
 func (l *Library) Dir() string { return filepath.Join(l.into, l.Output) }
 
-// Key implements series.Collection.
-func (l *Library) Key() string { return recipe.VideoName }
+// ManifestKey implements series.Collection.
+func (l *Library) ManifestKey() string { return recipe.VideoName }
 
-// Work implements series.Collection.
-func (l *Library) Work() string { return syncer.Digest(l.Look()) }
+// CacheKey implements series.Collection.
+func (l *Library) CacheKey() string { return syncer.Digest(l.Look()) }
 
 // Results implements series.Collection.
 func (l *Library) Results(name string) (paths []string, complete bool) {
@@ -204,8 +204,8 @@ func (l *Library) ResultName(job *task.Spec, name string) string {
 	return path.Join(l.Output, strings.TrimPrefix(name, recipe.OutputOf(job)+"/"))
 }
 
-// Divide implements series.Collection.
-func (l *Library) Divide(names []string) (jobs [][]string) {
+// Partition implements series.Collection.
+func (l *Library) Partition(names []string) (jobs [][]string) {
 	videos := l.find(names)
 	l.MarkLong(os.DirFS(l.dir), videos)
 	for _, v := range videos {

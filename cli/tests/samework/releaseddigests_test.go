@@ -49,7 +49,7 @@ func (v variant) line(t *testing.T) string {
 }
 
 func syncDigest(t *testing.T, spec *task.Spec) string {
-	digest, err := series.WorkOf(t.Context(), nil, spec)
+	digest, err := series.CacheKeyOf(t.Context(), nil, spec)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func TestComparisonsFollowTheTable(t *testing.T) {
 		purpose task.Purpose
 		isSame  func(a, b *task.Spec) bool
 	}{
-		{"series.WorkOf", task.ForSync, func(a, b *task.Spec) bool { return syncDigest(t, a) == syncDigest(t, b) }},
+		{"series.CacheKeyOf", task.ForSync, func(a, b *task.Spec) bool { return syncDigest(t, a) == syncDigest(t, b) }},
 		{"speed.KeyOf", task.ForSpeed, func(a, b *task.Spec) bool { return speed.KeyOf(&a.Stages[0], "") == speed.KeyOf(&b.Stages[0], "") }},
 		{"given.Same", task.ForKey, given.Same},
 	}

@@ -14,41 +14,41 @@ import (
 
 // lanjobs knows no program, so it cannot know all inputs of a command. This file says what a line compares, and what it visibly does not.
 
-// Compared describes the inputs of a line for its closing line.
-type Compared struct {
-	Files  []string // those that the command names and that are compared, if IsPartial
-	Unseen []string // the folders and files that the line names, and that are not compared
+// Coverage describes the inputs of a line for its closing line.
+type Coverage struct {
+	Files     []string // those that the command names and that are compared, if IsPartial
+	Untracked []string // the folders and files that the line names, and that are not compared
 	// IsPartial means that the command may read any other file, because it runs in a folder of the user's, or the line sends nothing.
 	IsPartial bool
-	// IsAlwaysDue means that too little is known to call the command up to date.
-	IsAlwaysDue bool
+	// AlwaysRuns means that too little is known to call the command up to date.
+	AlwaysRuns bool
 }
 
-// compare sets s.Compared. named has the files that all rows read from the folder.
-func (s *Series) compare(ctx context.Context, f *syncer.Folder, named []syncer.File) {
+// computeCoverage sets s.Compared. named has the files that all rows read from the folder.
+func (s *Series) computeCoverage(ctx context.Context, f *syncer.Folder, named []syncer.File) {
 	if s.Collection != nil {
 		return
 	}
 	if s.Rows == nil {
-		s.Compared.Unseen = slices.Concat(s.absoluteNames(), s.inputsLikeReports(ctx, f))
+		s.Coverage.Untracked = slices.Concat(s.absoluteNames(), s.inputsNamedLikeReports(ctx, f))
 		return
 	}
-	c := &s.Compared
+	c := &s.Coverage
 	c.Files = task.Map(named, func(file syncer.File) string { return file.Name })
-	c.Unseen = slices.Concat(s.Rows.namedFolders(), s.Rows.InHome) // each machine has another home
+	c.Untracked = slices.Concat(s.Rows.namedFolders(), s.Rows.InHome) // each machine has another home
 	sendsFiles := len(s.Rows.Patterns)+len(s.Outline.AllFiles()) > 0
 	c.IsPartial = !sendsFiles || s.Stage().Workdir != ""
 	isBare := s.IsSingle() && !sendsFiles && len(s.Stage().Results) == 0
-	mayHaveInputs := func(word string) bool { return !f.Written.Has(s.Rows.pathOf(word)) }
-	c.IsAlwaysDue = isBare && (slices.ContainsFunc(c.Unseen, mayHaveInputs) || len(named) == 0)
+	mayHaveInputs := func(arg string) bool { return !f.Written.Has(s.Rows.pathOf(arg)) }
+	c.AlwaysRuns = isBare && (slices.ContainsFunc(c.Untracked, mayHaveInputs) || len(named) == 0)
 }
 
 // namedFolders returns the folders that the command names.
 func (r *Rows) namedFolders() (folders []string) {
-	for _, word := range r.Names {
-		names := []string{word}
-		if isPattern(word) && r.pathOf(word) != "" {
-			names = append(names, r.matches(word)...)
+	for _, arg := range r.Names {
+		names := []string{arg}
+		if isPattern(arg) && r.pathOf(arg) != "" {
+			names = append(names, r.expandGlob(arg)...)
 		}
 		isFolder := func(name string) bool {
 			path := r.pathOf(name)
@@ -56,7 +56,7 @@ func (r *Rows) namedFolders() (folders []string) {
 			return err == nil && info.IsDir() && !isRoot(path)
 		}
 		if slices.ContainsFunc(names, isFolder) {
-			folders = append(folders, word)
+			folders = append(folders, arg)
 		}
 	}
 	return folders
@@ -73,14 +73,14 @@ func (s *Series) absoluteNames() []string {
 	})
 }
 
-// inputsLikeReports returns the sent files that are not compared because they have the names of reports, although lanjobs has not delivered them.
-func (s *Series) inputsLikeReports(ctx context.Context, f *syncer.Folder) (names []string) {
+// inputsNamedLikeReports returns the sent files that are not compared because they have the names of reports, although lanjobs has not delivered them.
+func (s *Series) inputsNamedLikeReports(ctx context.Context, f *syncer.Folder) (names []string) {
 	for _, file := range s.sharedFiles() {
 		if !s.mayBeReport(file.Name) || s.isExpectedReport(file.Name) {
 			continue
 		}
 		path := s.PathOf(file.Name)
-		sum, _ := sumOfSent(ctx, f, file, path) // the submit reports a file that cannot be read
+		sum, _ := sentFileSum(ctx, f, file, path) // the submit reports a file that cannot be read
 		if !s.History.HasReceipt(path, sum) {
 			names = append(names, file.Name)
 		}
@@ -96,8 +96,8 @@ func (s *Series) sharedFiles() []task.File {
 	return task.OnlyFiles(all)
 }
 
-// sharedTest returns syncer.Line.IsShared.
-func (s *Series) sharedTest() func(path string) bool {
+// sharedPredicate returns syncer.Line.IsShared.
+func (s *Series) sharedPredicate() func(path string) bool {
 	isShared := map[string]bool{}
 	for _, file := range s.sharedFiles() {
 		isShared[s.PathOf(file.Name)] = true
@@ -112,8 +112,8 @@ type sentInput struct {
 	sum   task.Sum
 }
 
-// noteSent remembers the sent files that the work of the line depends on.
-func (s *Series) noteSent(ctx context.Context, f *syncer.Folder, overwritable map[string]task.Sum) {
+// snapshotSharedInputs remembers the sent files that the work of the line depends on.
+func (s *Series) snapshotSharedInputs(ctx context.Context, f *syncer.Folder, overwritable map[string]task.Sum) {
 	if s.Collection != nil {
 		return
 	}
@@ -121,20 +121,20 @@ func (s *Series) noteSent(ctx context.Context, f *syncer.Folder, overwritable ma
 		path := s.PathOf(file.Name)
 		info, err := os.Stat(path)
 		isInput := err == nil && !s.mayBeReport(file.Name) && !s.Outline.Incidental[file.Name] && overwritable[path] == ""
-		if !isInput || s.Streams.takesOutput(info) {
+		if !isInput || s.Streams.writesTo(info) {
 			continue
 		}
 		if s.Rows != nil && s.Rows.isList(info) {
 			continue
 		}
-		sum, _ := sumOfSent(ctx, f, file, path) // Line has read it
+		sum, _ := sentFileSum(ctx, f, file, path) // Line has read it
 		s.sent = append(s.sent, sentInput{file.Name, syncer.Stamp{Size: info.Size(), Modified: info.ModTime().UnixNano()}, sum})
 	}
 }
 
 // ChangedInputs returns the files that all tasks get, and that have other content than when the run began.
 func (s *Series) ChangedInputs(ctx context.Context) (names []string) {
-	if s.Rows != nil && s.Rows.hasOtherList() {
+	if s.Rows != nil && s.Rows.listChanged() {
 		names = append(names, s.Rows.List)
 	}
 	for _, file := range s.sent {
@@ -147,8 +147,8 @@ func (s *Series) ChangedInputs(ctx context.Context) (names []string) {
 	return names
 }
 
-// hasOtherList reports whether the file of the list has been saved since the run read it.
-func (r *Rows) hasOtherList() bool {
+// listChanged reports whether the file of the list has been saved since the run read it.
+func (r *Rows) listChanged() bool {
 	if r.ListFile == nil || !r.ListFile.Mode().IsRegular() {
 		return false
 	}
@@ -161,4 +161,4 @@ func (r *Rows) hasOtherList() bool {
 }
 
 // isPattern reports whether a shell may expand a word. A lone * may be a product.
-func isPattern(word string) bool { return word != "*" && strings.ContainsAny(word, "*?") }
+func isPattern(arg string) bool { return arg != "*" && strings.ContainsAny(arg, "*?") }

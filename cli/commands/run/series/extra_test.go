@@ -33,11 +33,11 @@ func (c contents) sumOf(path string) (task.Sum, error) {
 
 // describeAll returns an item for each source. All get the same lists.
 func (c contents) describeAll(sources []syncer.File, lists ...[]syncer.File) []syncer.Item {
-	x := newExtras(c.sumOf)
+	x := newExtraHasher(c.sumOf)
 	return task.Map(sources, func(source syncer.File) syncer.Item {
 		item := syncer.Item{Name: source.Name, Path: source.Path}
-		if err := x.describe(&item, lists); err != nil {
-			item.Lack = err.Error()
+		if err := x.setDigest(&item, lists); err != nil {
+			item.MissingInput = err.Error()
 		}
 		return item
 	})
@@ -61,7 +61,7 @@ func TestExtraChangesWithEachOtherFileAndNotWithTheSource(t *testing.T) {
 			lacking := unreadable.describeAll(sources, lists...)
 			for i, item := range edited.describeAll(sources, lists...) {
 				depends := isSent && path != item.Path
-				hasChanged, lacks := item.Extra != before[i].Extra, lacking[i].Lack != ""
+				hasChanged, lacks := item.ExtraDigest != before[i].ExtraDigest, lacking[i].MissingInput != ""
 				if hasChanged != depends || lacks != depends {
 					t.Errorf("%s: %s depends on %s: %v, but changes: %v, and lacks it: %v", name, item.Name, path, depends, hasChanged, lacks)
 				}
@@ -77,7 +77,7 @@ func TestExtraChangesWhenTwoFilesSwapTheirContents(t *testing.T) {
 	first, last := sources[0].Path, sources[longList-1].Path
 	c[first], c[last] = c[last], c[first]
 	for i, item := range c.describeAll(sources, sources) {
-		if item.Extra == before[i].Extra {
+		if item.ExtraDigest == before[i].ExtraDigest {
 			t.Errorf("%s has not noticed", item.Name)
 		}
 	}
@@ -86,12 +86,12 @@ func TestExtraChangesWhenTwoFilesSwapTheirContents(t *testing.T) {
 func TestExtraChangesWhenTwoListsSwapTheirContents(t *testing.T) {
 	c := contents{}
 	sources, long, left, right := c.add("in", 1), c.add("long", longList), c.add("left", 1), c.add("right", 1)
-	before := c.describeAll(sources, left, right, long)[0].Extra
-	if c.describeAll(sources, long, right, left)[0].Extra != before {
+	before := c.describeAll(sources, left, right, long)[0].ExtraDigest
+	if c.describeAll(sources, long, right, left)[0].ExtraDigest != before {
 		t.Error("the order of the patterns matters")
 	}
 	c[left[0].Path], c[right[0].Path] = c[right[0].Path], c[left[0].Path]
-	if c.describeAll(sources, left, right, long)[0].Extra == before {
+	if c.describeAll(sources, left, right, long)[0].ExtraDigest == before {
 		t.Error("the item has not noticed")
 	}
 }
@@ -101,7 +101,7 @@ func TestExtraStaysWhenItsSourceIsRenamedInItsFolder(t *testing.T) {
 	others, short := c.add("in", longList), c.add("in/m", 1)
 	extraAs := func(name string) string {
 		source := []syncer.File{{Name: name, Path: name}}
-		return c.describeAll(source, joinSent([][]syncer.File{source, others}), short)[0].Extra
+		return c.describeAll(source, mergeSorted([][]syncer.File{source, others}), short)[0].ExtraDigest
 	}
 	for _, name := range []string{"in/00007b", "in/z"} {
 		if extraAs(name) != extraAs("in/0") {
@@ -118,11 +118,11 @@ func TestThePlainExtraOfEarlierReleasesStillCounts(t *testing.T) {
 		others = append(others, c[file.Path])
 	}
 	stored := syncer.Digest(fmt.Sprint(others))
-	if !c.describeAll(sources, sources, short)[0].WasExtra(stored) {
+	if !c.describeAll(sources, sources, short)[0].MatchesLegacyExtra(stored) {
 		t.Error("unchanged files count as changed")
 	}
 	c[sources[3].Path] = "edited"
-	if c.describeAll(sources, sources, short)[0].WasExtra(stored) {
+	if c.describeAll(sources, sources, short)[0].MatchesLegacyExtra(stored) {
 		t.Error("an edited file counts as unchanged")
 	}
 }
@@ -134,7 +134,7 @@ func TestExtrasOfOneFolderCostInProportionToItsFiles(t *testing.T) {
 		return func() {
 			c.describeAll(sources, sources)
 			for _, item := range c.describeAll(sources, sources, short) {
-				item.WasExtra(chainedMark + "of other contents")
+				item.MatchesLegacyExtra(chainedMark + "of other contents")
 			}
 		}
 	})
@@ -144,17 +144,17 @@ func TestExtraThatHadTheLinesOwnFilesStillCounts(t *testing.T) {
 	for _, count := range []int{3, 2 * longList} {
 		c := contents{}
 		all := c.add("in", count)
-		stored := c.describeAll(all[:1], all)[0].Extra
+		stored := c.describeAll(all[:1], all)[0].ExtraDigest
 		now := func() syncer.Item {
 			item := c.describeAll(all[:1], all[:count-1])[0]
-			newExtras(c.sumOf).acceptUnfiltered(&item, [][]syncer.File{all})
+			newExtraHasher(c.sumOf).allowLegacyDigest(&item, [][]syncer.File{all})
 			return item
 		}
-		if item := now(); item.Extra == stored || !item.HasExtra(stored) {
+		if item := now(); item.ExtraDigest == stored || !item.MatchesExtra(stored) {
 			t.Errorf("with %d files, an upgrade would run the item again", count)
 		}
 		c[all[1].Path] = "edited"
-		if now().HasExtra(stored) {
+		if now().MatchesExtra(stored) {
 			t.Errorf("with %d files, an edit goes unnoticed", count)
 		}
 	}

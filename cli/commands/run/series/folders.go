@@ -13,7 +13,7 @@ import (
 )
 
 // addFolders tells package syncer which items are folders.
-func (s *Series) addFolders(f *syncer.Folder, line *syncer.Line) error {
+func (s *Series) addFolders(f *syncer.Folder, inv *syncer.Invocation) error {
 	if len(s.Folders) == 0 {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (s *Series) addFolders(f *syncer.Folder, line *syncer.Line) error {
 		dir := s.PathOf(name)
 		hasResultsOfOthers := len(s.Files) > 1 && names.IsWithin(resultDir, filepath.ToSlash(dir))
 		if hasResultsOfOthers { // as */ matches it from the second run on
-			line.Items = slices.DeleteFunc(line.Items, func(item syncer.Item) bool { return item.Name == name })
+			inv.Items = slices.DeleteFunc(inv.Items, func(item syncer.Item) bool { return item.Name == name })
 			continue
 		}
 		results, err := folderitem.ResultsIn(s.Stage(), name)
@@ -33,7 +33,7 @@ func (s *Series) addFolders(f *syncer.Folder, line *syncer.Line) error {
 		resultsIn[name] = results
 		f.AddFolderItem(dir, results)
 	}
-	line.Divide = func(items []string) [][]string { return s.divideByFiles(items, resultsIn) }
+	inv.Partition = func(items []string) [][]string { return s.divideByFiles(items, resultsIn) }
 	return nil
 }
 

@@ -11,21 +11,21 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// openPart matches what differs between the results of one pattern: a variable, a wildcard, a class or a list.
-const openPart = `\$\{[^}]*\}|\*\*/|[*?]|\[[^]]*\]|\{[^}]*\}`
+// variablePart matches what differs between the results of one pattern: a variable, a wildcard, a class or a list.
+const variablePart = `\$\{[^}]*\}|\*\*/|[*?]|\[[^]]*\]|\{[^}]*\}`
 
 // addKinds sets KindOf and Redirected. Results are of one kind if the same patterns match them. Behind a wildcard, they also need the same extension.
-func (s *Series) addKinds(line *syncer.Line) {
-	patterns, _ := s.ownPatterns(s.Files)
-	line.KindOf = kindsIn(s.Into, patterns)
+func (s *Series) addKinds(inv *syncer.Invocation) {
+	patterns, _ := s.itemPatterns(s.Files)
+	inv.KindOf = kindClassifier(s.Into, patterns)
 	script := s.Stage().Run + strings.Join(s.Stage().Command, " ")
-	line.Redirected = redirectedKinds(script, s.Into, line.KindOf)
+	inv.Redirected = redirectedKinds(script, s.Into, inv.KindOf)
 }
 
-func kindsIn(dir string, patterns []string) func(result string) string {
+func kindClassifier(dir string, patterns []string) func(result string) string {
 	shapes := make([]*regexp.Regexp, len(patterns))
 	for i, pattern := range patterns {
-		shapes[i] = shapeOf(pattern)
+		shapes[i] = patternRegexp(pattern)
 	}
 	return func(result string) (kind string) {
 		name, _ := filepath.Rel(dir, result) // a result on another drive matches no pattern
@@ -43,9 +43,9 @@ func kindsIn(dir string, patterns []string) func(result string) string {
 	}
 }
 
-// shapeOf returns an expression that matches the results of a pattern for all items.
-func shapeOf(pattern string) *regexp.Regexp {
-	fixed := regexp.MustCompile(openPart).Split(path.Clean(strings.ToValidUTF8(pattern, "?")), -1)
+// patternRegexp returns an expression that matches the results of a pattern for all items.
+func patternRegexp(pattern string) *regexp.Regexp {
+	fixed := regexp.MustCompile(variablePart).Split(path.Clean(strings.ToValidUTF8(pattern, "?")), -1)
 	for i, text := range fixed {
 		fixed[i] = regexp.QuoteMeta(strings.ReplaceAll(text, `\`, ""))
 	}

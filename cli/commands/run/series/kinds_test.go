@@ -8,7 +8,7 @@ import (
 
 func TestResultsOfOnePatternAreOfOneKind(t *testing.T) {
 	dir := t.TempDir()
-	kindOf := kindsIn(dir, []string{"done/${LANJOBS_ITEM}", "done/${LANJOBS_ITEM}.ok", "out/${LANJOBS_ITEM_STEM}/*"})
+	kindOf := kindClassifier(dir, []string{"done/${LANJOBS_ITEM}", "done/${LANJOBS_ITEM}.ok", "out/${LANJOBS_ITEM_STEM}/*"})
 	kinds := [][]string{
 		{"done/a.jpg", "done/2024/b.png"},
 		{"done/a.jpg.ok", "done/2024/b.png.ok"},
@@ -27,7 +27,7 @@ func TestResultsOfOnePatternAreOfOneKind(t *testing.T) {
 
 func TestRedirectionShowsWhichResultsTakeOutput(t *testing.T) {
 	dir := t.TempDir()
-	kindOf := kindsIn(dir, []string{"done/${LANJOBS_ITEM_NAME}", "done/${LANJOBS_ITEM_NAME}.ok"})
+	kindOf := kindClassifier(dir, []string{"done/${LANJOBS_ITEM_NAME}", "done/${LANJOBS_ITEM_NAME}.ok"})
 	for script, want := range map[string]string{
 		`sh -c grep ERR "${LANJOBS_ITEM}" > done/"${LANJOBS_ITEM_NAME}" || true`: "/0",
 		`check 2>>"./done/$LANJOBS_ITEM_NAME"; touch done/$LANJOBS_ITEM_NAME.ok`: "/0",

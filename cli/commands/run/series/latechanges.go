@@ -9,8 +9,8 @@ import (
 
 // This file finds what has changed while the jobs of a series over files ran, as far as package syncer cannot see it. It costs a run without jobs nothing.
 
-// arrivals lists the sources again, and returns the names of the new ones. A report of this run is no source.
-func (s *Series) arrivals() []string {
+// newSources lists the sources again, and returns the names of the new ones. A report of this run is no source.
+func (s *Series) newSources() []string {
 	if s.Again == nil {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (s *Series) isDeliveredReport(name string) bool {
 func (s *Series) WatchOwnInputs(f *syncer.Folder) (changed func() []string) {
 	before := map[string]syncer.Stamp{}
 	if s.Rows == nil && s.OwnFiles != nil {
-		for _, name := range s.ownNamesOf(s.Files) {
+		for _, name := range s.itemFileNames(s.Files) {
 			before[name], _ = syncer.StampOf(s.PathOf(name)) // a file that is gone has none
 		}
 		for _, name := range s.Files {
@@ -54,6 +54,6 @@ func (s *Series) WatchOwnInputs(f *syncer.Folder) (changed func() []string) {
 func (s *Series) isWrittenByRun(f *syncer.Folder, name string) bool {
 	path := s.PathOf(name)
 	info, err := os.Stat(path)
-	takesOutput := err == nil && s.Streams.takesOutput(info)
-	return takesOutput || isRecord(name) || f.Made(path) || s.isDeliveredReport(name)
+	writesTo := err == nil && s.Streams.writesTo(info)
+	return writesTo || isStateFile(name) || f.IsOwnResult(path) || s.isDeliveredReport(name)
 }

@@ -19,38 +19,38 @@ type Streams struct {
 	Stdout, Stderr fs.FileInfo // nil if they are not known
 }
 
-func (s Streams) takesOutput(file fs.FileInfo) bool {
+func (s Streams) writesTo(file fs.FileInfo) bool {
 	return os.SameFile(s.Stdout, file) || os.SameFile(s.Stderr, file)
 }
 
-func (s Streams) haveLog() bool {
+func (s Streams) hasLogFile() bool {
 	isRegular := func(file fs.FileInfo) bool { return file != nil && file.Mode().IsRegular() }
 	return isRegular(s.Stdout) || isRegular(s.Stderr)
 }
 
 func (s Streams) isLog(path string) bool {
-	if !s.haveLog() {
+	if !s.hasLogFile() {
 		return false
 	}
 	info, err := os.Stat(path)
-	return err == nil && s.takesOutput(info)
+	return err == nil && s.writesTo(info)
 }
 
-// lineWork returns the digest of the work of the whole line. Versions up to 0.9.0 have recorded the content of the log, which holds until
+// fileCacheKey returns the digest of the work of the whole line. Versions up to 0.9.0 have recorded the content of the log, which holds until
 // the log changes.
-func (s *Series) lineWork(ctx context.Context, f *syncer.Folder) (string, error) {
+func (s *Series) fileCacheKey(ctx context.Context, f *syncer.Folder) (string, error) {
 	s.countsLog = false
-	work, err := s.Work(ctx, f, s.Outline)
-	if err != nil || !s.Streams.haveLog() || f.HasWork(work) {
-		return work, err
+	cacheKey, err := s.CacheKey(ctx, f, s.Outline)
+	if err != nil || !s.Streams.hasLogFile() || f.HasCacheKey(cacheKey) {
+		return cacheKey, err
 	}
 	s.countsLog = true
-	former, err := s.Work(ctx, f, s.Outline)
-	s.countsLog = err == nil && former != work && f.HasWork(former)
+	former, err := s.CacheKey(ctx, f, s.Outline)
+	s.countsLog = err == nil && former != cacheKey && f.HasCacheKey(former)
 	if s.countsLog {
 		return former, nil
 	}
-	return work, nil
+	return cacheKey, nil
 }
 
 // withEmptyLog returns a job as it counts for the work.

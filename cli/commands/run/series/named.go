@@ -14,19 +14,19 @@ import (
 // This file finds the files that the command of some rows names, and that no job sends. A word that names one by chance only makes a row run
 // again.
 
-// namedFiles avoids a system call for each cell of a long list.
-type namedFiles struct {
+// lookupCache avoids a system call for each cell of a long list.
+type lookupCache struct {
 	inFolder map[string]bool // the folded names in Rows.Folder; nil if it cannot be listed
 	listed   bool
 	indexes  map[string]*glob.Index // by the folder in which patterns start
-	long     map[string]wordFiles   // the patterns with a long list of files
+	long     map[string]argFiles    // the patterns with a long list of files
 }
 
 // longestName is more than any system allows for a path.
 const longestName = 32 << 10
 
-// ownNames returns the words that may name files of one row.
-func (r *Rows) ownNames(st *task.StageSpec, row string) []string {
+// rowPaths returns the words that may name files of one row.
+func (r *Rows) rowPaths(st *task.StageSpec, row string) []string {
 	mayBeAbsolute := func(name string) bool {
 		return filepath.IsAbs(name) || strings.HasPrefix(name, "$") && strings.ContainsAny(row, `/\`)
 	}
@@ -60,8 +60,8 @@ func isDevice(path string) bool {
 	return isInDev || under("/proc/") || under("/sys/")
 }
 
-// isSurelyAbsent reports whether the listing of the folder shows that a name stands for nothing.
-func (r *Rows) isSurelyAbsent(name string) bool {
+// isKnownAbsent reports whether the listing of the folder shows that a name stands for nothing.
+func (r *Rows) isKnownAbsent(name string) bool {
 	if !r.named.listed {
 		r.named.listed = true
 		if list, err := os.ReadDir(r.Folder); err == nil {
@@ -75,42 +75,42 @@ func (r *Rows) isSurelyAbsent(name string) bool {
 	return r.named.inFolder != nil && !filepath.IsAbs(name) && !r.named.inFolder[syncer.Fold(top)]
 }
 
-// lookAnew forgets what the folder had. Call it before each pass over the rows.
-func (r *Rows) lookAnew() {
-	r.named = namedFiles{indexes: map[string]*glob.Index{}, long: map[string]wordFiles{}}
+// resetLookupCache forgets what the folder had. Call it before each pass over the rows.
+func (r *Rows) resetLookupCache() {
+	r.named = lookupCache{indexes: map[string]*glob.Index{}, long: map[string]argFiles{}}
 }
 
-// wordFiles are the files that one word stands for, also as a pattern of a shell. Those that the line writes are not among them.
-type wordFiles struct {
+// argFiles are the files that one word stands for, also as a pattern of a shell. Those that the line writes are not among them.
+type argFiles struct {
 	found  []syncer.File // the file of that very name, and then the matches
 	sorted []syncer.File
 }
 
-// lookUp returns the files of those words that stand for some. The caller must not change the lists.
-func (r *Rows) lookUp(f *syncer.Folder, words []string) (all []wordFiles) {
-	for _, word := range words {
-		if w := r.filesOf(f, word); len(w.found) > 0 {
+// resolveArgs returns the files of those words that stand for some. The caller must not change the lists.
+func (r *Rows) resolveArgs(f *syncer.Folder, args []string) (all []argFiles) {
+	for _, arg := range args {
+		if w := r.resolveArg(f, arg); len(w.found) > 0 {
 			all = append(all, w)
 		}
 	}
 	return all
 }
 
-func (r *Rows) filesOf(f *syncer.Folder, word string) wordFiles {
-	w, isKnown := r.named.long[word]
+func (r *Rows) resolveArg(f *syncer.Folder, arg string) argFiles {
+	w, isKnown := r.named.long[arg]
 	if isKnown {
 		return w
 	}
-	namesNothing := !isPattern(word) && r.isSurelyAbsent(word)
-	if namesNothing || r.pathOf(word) == "" {
+	namesNothing := !isPattern(arg) && r.isKnownAbsent(arg)
+	if namesNothing || r.pathOf(arg) == "" {
 		return w
 	}
 	var names []string
-	if !r.isSurelyAbsent(word) {
-		names = []string{word}
+	if !r.isKnownAbsent(arg) {
+		names = []string{arg}
 	}
-	if isPattern(word) {
-		names = append(names, r.matches(word)...)
+	if isPattern(arg) {
+		names = append(names, r.expandGlob(arg)...)
 	}
 	for _, name := range names {
 		file := syncer.File{Name: name, Path: r.pathOf(name)}
@@ -124,16 +124,16 @@ func (r *Rows) filesOf(f *syncer.Folder, word string) wordFiles {
 		w.sorted = slices.SortedFunc(slices.Values(w.found), byName)
 	}
 	if len(names) >= longList {
-		r.named.long[word] = w
+		r.named.long[arg] = w
 	}
 	return w
 }
 
-// joinNamed makes one list of the files of so many words. It drops a file only if that repeats one of the last few. Records depend on that.
-func joinNamed(all []wordFiles, words int) (files []syncer.File) {
+// mergeArgFiles makes one list of the files of so many words. It drops a file only if that repeats one of the last few. Records depend on that.
+func mergeArgFiles(all []argFiles, args int) (files []syncer.File) {
 	for _, w := range all {
 		for _, file := range w.found {
-			isListed := slices.ContainsFunc(files[max(len(files)-words, 0):], func(last syncer.File) bool { return last.Path == file.Path })
+			isListed := slices.ContainsFunc(files[max(len(files)-args, 0):], func(last syncer.File) bool { return last.Path == file.Path })
 			if !isListed {
 				files = append(files, file)
 			}
@@ -146,11 +146,11 @@ func joinNamed(all []wordFiles, words int) (files []syncer.File) {
 // isInput reports whether a path leads to a file that the line does not write.
 func (r *Rows) isInput(f *syncer.Folder, path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.Mode().IsRegular() && !r.takesOutput(info) && !f.Written.Has(path)
+	return err == nil && info.Mode().IsRegular() && !r.writesTo(info) && !f.Written.Has(path)
 }
 
-// matches returns the sorted names that a shell would put in the place of a pattern. A word that is no pattern matches nothing.
-func (r *Rows) matches(pattern string) []string {
+// expandGlob returns the sorted names that a shell would put in the place of a pattern. A word that is no pattern matches nothing.
+func (r *Rows) expandGlob(pattern string) []string {
 	top, below := r.Folder, filepath.Clean(pattern)
 	if !filepath.IsLocal(pattern) {
 		whole := r.pathOf(pattern)
@@ -164,13 +164,13 @@ func (r *Rows) matches(pattern string) []string {
 	if !filepath.IsLocal(pattern) {
 		names = task.Map(names, func(name string) string { return filepath.Join(top, name) })
 	}
-	names = slices.DeleteFunc(names, isRecord)
+	names = slices.DeleteFunc(names, isStateFile)
 	slices.Sort(names)
 	return names
 }
 
-// BeforeJob tells a folder which files the command may write in a job for some items.
-func (s *Series) BeforeJob(f *syncer.Folder, items []string) {
+// NoteWritablePaths tells a folder which files the command may write in a job for some items.
+func (s *Series) NoteWritablePaths(f *syncer.Folder, items []string) {
 	r := s.Rows
 	if r == nil {
 		return
@@ -180,6 +180,6 @@ func (s *Series) BeforeJob(f *syncer.Folder, items []string) {
 	}
 	note(r.Names)
 	for _, row := range items {
-		note(r.ownNames(s.Stage(), row))
+		note(r.rowPaths(s.Stage(), row))
 	}
 }

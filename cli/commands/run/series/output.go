@@ -19,8 +19,8 @@ func (s *Series) NoteOutput(ctx context.Context, f *syncer.Folder, table task.Su
 	r := s.Rows
 	for _, file := range r.outFiles {
 		if !file.isLog {
-			f.Inputs.NoteOutput(r.command, syncer.Output{Name: file.name, Sum: syncer.SumOf(ctx, s.PathOf(file.name))})
+			f.Inputs.NoteOutput(r.command, syncer.OutputFile{Name: file.name, Sum: syncer.SumOf(ctx, s.PathOf(file.name))})
 		}
 	}
-	return f.Inputs.NotePrinted(r.command, table)
+	return f.Inputs.NoteTable(r.command, table)
 }

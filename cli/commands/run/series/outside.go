@@ -11,17 +11,17 @@ import (
 	"lanjobs/task"
 )
 
-// madeOutside returns syncer.Line.MadeOutside.
-func (s *Series) madeOutside(ctx context.Context, f *syncer.Folder) func(context.Context, syncer.Item, string, task.Sum) *syncer.Outside {
-	work := sync.OnceValue(func() string {
+// externalResultFinder returns syncer.Line.MadeOutside.
+func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) func(context.Context, syncer.Item, string, task.Sum) *syncer.ExternalResult {
+	cacheKey := sync.OnceValue(func() string {
 		if s.Collection != nil {
-			return s.Collection.Work()
+			return s.Collection.CacheKey()
 		}
-		work, _ := digestWith(ctx, f, s.Outline, transfer.WorkOf) // Line has read these files
-		return work
+		cacheKey, _ := digestWith(ctx, f, s.Outline, transfer.WorkOf) // Line has read these files
+		return cacheKey
 	})
-	sourcesOf := s.sourceFinder()
-	return func(ctx context.Context, item syncer.Item, path string, except task.Sum) *syncer.Outside {
+	sourcesOf := s.sourceFileCache()
+	return func(ctx context.Context, item syncer.Item, path string, except task.Sum) *syncer.ExternalResult {
 		name, err := filepath.Rel(s.Into, path)
 		isTuned := s.Collection != nil && except != "" // whoever converts one video of a library again means that as an edit
 		if err != nil || isTuned {
@@ -32,13 +32,13 @@ func (s *Series) madeOutside(ctx context.Context, f *syncer.Folder) func(context
 			return nil
 		}
 		isOtherRow := item.Row != nil && made.Row != "" && made.Row != transfer.RowOf(s.Stage(), item.Row.Text)
-		isOutdated := made.Work != work() || isOtherRow || made.ChangeOf(ctx, sourcesOf(item)) == receipts.Changed
-		return &syncer.Outside{Sum: made.Sum, IsOutdated: isOutdated, IsInDoubt: made.IsInDoubt}
+		isStale := made.Work != cacheKey() || isOtherRow || made.ChangeOf(ctx, sourcesOf(item)) == receipts.Changed
+		return &syncer.ExternalResult{Sum: made.Sum, IsStale: isStale, IsInDoubt: made.IsInDoubt}
 	}
 }
 
-// sourceFinder returns a function that gives all results of an item the same sources, so that those are looked at once.
-func (s *Series) sourceFinder() func(syncer.Item) *transfer.SourceFiles {
+// sourceFileCache returns a function that gives all results of an item the same sources, so that those are looked at once.
+func (s *Series) sourceFileCache() func(syncer.Item) *transfer.SourceFiles {
 	var mu sync.Mutex
 	byItem := map[string]*transfer.SourceFiles{}
 	return func(item syncer.Item) *transfer.SourceFiles {
@@ -57,7 +57,7 @@ func (s *Series) sentPathsOf(item syncer.Item) []string {
 	if item.Row == nil {
 		paths = append(paths, item.Path)
 	}
-	own, _ := s.ownFiles(s.itemOf(item.Name)) // the plan refuses an item that lacks one
+	own, _ := s.itemFiles(s.itemOf(item.Name)) // the plan refuses an item that lacks one
 	for _, file := range own {
 		paths = append(paths, file.Path)
 	}

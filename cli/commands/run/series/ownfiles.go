@@ -14,8 +14,8 @@ import (
 
 func byName(a, b syncer.File) int { return strings.Compare(a.Name, b.Name) }
 
-// joinSent merges sorted lists into one sorted list without duplicates.
-func joinSent(lists [][]syncer.File) []syncer.File {
+// mergeSorted merges sorted lists into one sorted list without duplicates.
+func mergeSorted(lists [][]syncer.File) []syncer.File {
 	if len(lists) == 1 {
 		return lists[0]
 	}
@@ -27,8 +27,8 @@ func joinSent(lists [][]syncer.File) []syncer.File {
 // longList is the length from which a list of files is worth sharing between items.
 const longList = 16
 
-// ownLists returns the files that each placeholder in --files sends for an item, if it sends any. The caller must not change the lists.
-func (s *Series) ownLists(item string) (lists [][]syncer.File, err error) {
+// itemFileLists returns the files that each placeholder in --files sends for an item, if it sends any. The caller must not change the lists.
+func (s *Series) itemFileLists(item string) (lists [][]syncer.File, err error) {
 	if s.OwnFiles == nil {
 		return nil, nil
 	}
@@ -38,14 +38,14 @@ func (s *Series) ownLists(item string) (lists [][]syncer.File, err error) {
 	}
 	for _, names := range matches {
 		if len(names) > 0 {
-			lists = append(lists, s.filesOf(names))
+			lists = append(lists, s.internFiles(names))
 		}
 	}
 	return lists, nil
 }
 
-// filesOf returns the files with these names, of which there must be at least one. For a long list, each call returns the same slice.
-func (s *Series) filesOf(names []string) []syncer.File {
+// internFiles returns the files with these names, of which there must be at least one. For a long list, each call returns the same slice.
+func (s *Series) internFiles(names []string) []syncer.File {
 	if known := s.longLists[&names[0]]; known != nil {
 		return known
 	}
@@ -59,25 +59,25 @@ func (s *Series) filesOf(names []string) []syncer.File {
 	return files
 }
 
-// ownFiles returns all files that the placeholders in --files send for an item, sorted by name.
-func (s *Series) ownFiles(item string) ([]syncer.File, error) {
-	lists, err := s.ownLists(item)
-	return joinSent(lists), err
+// itemFiles returns all files that the placeholders in --files send for an item, sorted by name.
+func (s *Series) itemFiles(item string) ([]syncer.File, error) {
+	lists, err := s.itemFileLists(item)
+	return mergeSorted(lists), err
 }
 
-// SentFor returns the names of the files that a job for some items sends to single shards.
-func (s *Series) SentFor(items []string) []string {
+// FilesSentFor returns the names of the files that a job for some items sends to single shards.
+func (s *Series) FilesSentFor(items []string) []string {
 	if len(s.Stage().ItemFiles) > 0 {
 		return items
 	}
-	return s.ownNamesOf(items)
+	return s.itemFileNames(items)
 }
 
-// ownNamesOf returns the sorted names of the files that the placeholders in --files send for some items.
-func (s *Series) ownNamesOf(items []string) (names []string) {
+// itemFileNames returns the sorted names of the files that the placeholders in --files send for some items.
+func (s *Series) itemFileNames(items []string) (names []string) {
 	isListed := map[*syncer.File]bool{}
 	for _, item := range items {
-		lists, _ := s.ownLists(s.itemOf(item)) // the plan has left out an item that lacks one
+		lists, _ := s.itemFileLists(s.itemOf(item)) // the plan has left out an item that lacks one
 		for _, files := range lists {
 			if !isListed[&files[0]] {
 				isListed[&files[0]] = true

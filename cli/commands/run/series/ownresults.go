@@ -18,18 +18,18 @@ import (
 // that very file.
 type inputFilter struct {
 	series   *Series
-	isOwn    func(syncer.File) bool
+	excludes func(syncer.File) bool
 	isResult func(syncer.File) bool
 	long     map[*syncer.File][]syncer.File // the results for long lists, by their first files
 }
 
 func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFilter {
-	named := sync.OnceValue(s.namedResults)
+	named := sync.OnceValue(s.predictedResults)
 	isResult := func(file syncer.File) bool {
 		if !s.mayBeResult(task.File{Name: file.Name}) {
 			return false
 		}
-		return f.Made(file.Path) || s.Rows == nil && named()[file.Path] // a row is refused if its result would replace a file of the user's
+		return f.IsOwnResult(file.Path) || s.Rows == nil && named()[file.Path] // a row is refused if its result would replace a file of the user's
 	}
 	isReport := func(file syncer.File) bool {
 		if !s.mayBeReport(file.Name) {
@@ -41,14 +41,14 @@ func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFil
 		sum, _ := f.Inputs.SharedSum(ctx, file.Path) // the plan reports an input that cannot be read
 		return s.History.HasReceipt(file.Path, sum)
 	}
-	isOwn := func(file syncer.File) bool { return isRecord(file.Name) || isResult(file) || isReport(file) }
-	return &inputFilter{series: s, isOwn: isOwn, isResult: isResult, long: map[*syncer.File][]syncer.File{}}
+	excludes := func(file syncer.File) bool { return isStateFile(file.Name) || isResult(file) || isReport(file) }
+	return &inputFilter{series: s, excludes: excludes, isResult: isResult, long: map[*syncer.File][]syncer.File{}}
 }
 
-// inputsAmong returns the lists without the line's own files, and whether they had any.
-func (x *inputFilter) inputsAmong(lists [][]syncer.File) (inputs [][]syncer.File, hadOwn bool) {
+// filterLists returns the lists without the line's own files, and whether they had any.
+func (x *inputFilter) filterLists(lists [][]syncer.File) (inputs [][]syncer.File, hadOwn bool) {
 	for _, files := range lists {
-		rest := x.inputsOf(files)
+		rest := x.filterList(files)
 		hadOwn = hadOwn || len(rest) < len(files)
 		if len(rest) > 0 {
 			inputs = append(inputs, rest)
@@ -57,7 +57,7 @@ func (x *inputFilter) inputsAmong(lists [][]syncer.File) (inputs [][]syncer.File
 	return inputs, hadOwn
 }
 
-func (x *inputFilter) inputsOf(files []syncer.File) []syncer.File {
+func (x *inputFilter) filterList(files []syncer.File) []syncer.File {
 	if len(files) == 1 {
 		x.series.noteNamedInput(files[0])
 		return files
@@ -66,7 +66,7 @@ func (x *inputFilter) inputsOf(files []syncer.File) []syncer.File {
 	if isKnown {
 		return rest
 	}
-	rest = slices.DeleteFunc(slices.Clone(files), x.isOwn)
+	rest = slices.DeleteFunc(slices.Clone(files), x.excludes)
 	if isLong(files) {
 		x.long[&files[0]] = rest
 	}
@@ -84,16 +84,16 @@ func (s *Series) noteNamedInput(file syncer.File) {
 	s.namedInputs[file.Path] = true
 }
 
-// namedResults returns the paths of the results that are known before the work. A wildcard or a folder may match an input too, so of its
+// predictedResults returns the paths of the results that are known before the work. A wildcard or a folder may match an input too, so of its
 // matches only the item itself counts.
-func (s *Series) namedResults() map[string]bool {
-	patterns, _ := s.ownPatterns(s.Files)
+func (s *Series) predictedResults() map[string]bool {
+	patterns, _ := s.itemPatterns(s.Files)
 	hasWildcard := slices.ContainsFunc(patterns, transfer.HasOwnWildcard)
 	named, results := map[string]bool{}, s.results()
 	finder, _ := s.finder()
 	for _, item := range s.Files {
 		isExact := !hasWildcard && len(finder.Folders(item)) == 0
-		for _, path := range s.expectedOf(item, results) {
+		for _, path := range s.resultPathsOf(item, results) {
 			named[path] = named[path] || isExact || path == s.PathOf(item)
 		}
 		if s.isOptionallyInPlace(item) {

@@ -55,9 +55,9 @@ func (w *sweep) workOfMain() string {
 	s := &Series{Into: w.dir, Outline: &task.Spec{Dir: w.dir, Stages: []task.StageSpec{stage}}, Streams: Streams{Stderr: log}}
 	s.Files = []string{"fig.tex", "main.tex"}
 	s.OwnFiles = func(string) ([][]string, error) { return [][]string{w.own}, nil }
-	line, err := s.fileLine(w.t.Context(), f)
+	inv, err := s.describeFiles(w.t.Context(), f)
 	w.must(err)
-	return fmt.Sprint(line.Work, line.Unnamed, line.Items[1].Extra)
+	return fmt.Sprint(inv.CacheKey, inv.KeyWithoutDirs, inv.Items[1].ExtraDigest)
 }
 
 func TestAnItemDependsOnResultsOfOthersUnlessItWorksInPlace(t *testing.T) {
@@ -79,7 +79,7 @@ func TestResultsThatAlwaysDifferComeToRestUntilTheNextEdit(t *testing.T) {
 		runs := 0
 		for i := range 20 {
 			now := catchUp{inputs: "same", results: fmt.Sprint(cause, i), cause: cause}
-			extra := now.after(parseCatchUp(recorded)).String()
+			extra := now.next(parseCatchUp(recorded)).String()
 			if extra != recorded {
 				runs++
 			}

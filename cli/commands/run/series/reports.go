@@ -46,7 +46,7 @@ func (g *Gate) NoteReports(fetched []apitype.ResultView) {
 		sent, isSent := g.sent[g.series.PathOf(v.Name)]
 		isAsSent := isSent && transfer.SumInSpec(sent) == v.Sum
 		if !v.IsResult() && !isAsSent {
-			g.delivery.Reported(v.Name, v.Sum)
+			g.delivery.NoteReport(v.Name, v.Sum)
 		}
 	}
 }

@@ -38,8 +38,8 @@ func (s *Series) resultDirName() string {
 	return common
 }
 
-// ownPatterns returns the patterns for the results of one item. all is false if some results cannot be named before the work.
-func (s *Series) ownPatterns(files []string) (patterns []string, all bool) {
+// itemPatterns returns the patterns for the results of one item. all is false if some results cannot be named before the work.
+func (s *Series) itemPatterns(files []string) (patterns []string, all bool) {
 	st := s.Stage()
 	sample := jobfile.StandIn
 	if len(files) > 0 {
@@ -68,7 +68,7 @@ func (s *Series) PerJob() int {
 	if s.mayHaveManyResults() {
 		return task.MaxFiles / resultsPerWildcard
 	}
-	patterns, _ := s.ownPatterns(s.Files)
+	patterns, _ := s.itemPatterns(s.Files)
 	return task.MaxFiles / max(len(patterns), 10)
 }
 
@@ -77,7 +77,7 @@ const resultsPerWildcard = 100
 
 // mayHaveManyResults reports whether a result has a wildcard, or may be a folder.
 func (s *Series) mayHaveManyResults() bool {
-	patterns, all := s.ownPatterns(s.Files)
+	patterns, all := s.itemPatterns(s.Files)
 	hasWildcard := strings.ContainsAny(strings.Join(patterns, ""), "*?[")
 	return !all || hasWildcard || slices.ContainsFunc(patterns, looksLikeFolder)
 }
@@ -95,26 +95,26 @@ func (s *Series) results() func(item string) ([]string, bool) {
 		found, missing := finder.Find(item)
 		lacksResult := slices.ContainsFunc(found, func(names []string) bool { return len(names) == 0 })
 		complete := all && !lacksResult && !finder.HasPartialFolder(s.History, item, found)
-		names := s.withoutBystanders(slices.Concat(found...), finder.Folders(item))
+		names := s.withoutUnrelated(slices.Concat(found...), finder.Folders(item))
 		return task.Map(append(missing, names...), func(name string) string { return filepath.Join(s.Into, name) }), complete
 	}
 }
 
-// withoutBystanders leaves out the files that only happen to lie in a folder among the results, so that they are not in the way. These are the
+// withoutUnrelated leaves out the files that only happen to lie in a folder among the results, so that they are not in the way. These are the
 // hidden files that lanjobs has not delivered, such as .gitkeep. For a single command, any such file may be an input.
-func (s *Series) withoutBystanders(names, folders []string) []string {
+func (s *Series) withoutUnrelated(names, folders []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool {
-		isBystanderIn := func(dir string) bool {
+		isUnrelatedIn := func(dir string) bool {
 			below, isInside := strings.CutPrefix(name, dir+"/")
 			return isInside && (s.IsSingle() || strings.Contains("/"+below, "/."))
 		}
-		return slices.ContainsFunc(folders, isBystanderIn) && !s.History.HasDelivered(filepath.Join(s.Into, name))
+		return slices.ContainsFunc(folders, isUnrelatedIn) && !s.History.HasDelivered(filepath.Join(s.Into, name))
 	})
 }
 
 // finder returns a Finder for the ownPatterns.
 func (s *Series) finder() (finder *typed.Finder, all bool) {
-	patterns, all := s.ownPatterns(s.Files)
+	patterns, all := s.itemPatterns(s.Files)
 	finder = typed.NewFinder(s.Into, s.Stage(), patterns, s.Files, s.PathOf)
 	finder.ItemAsSpelled = true
 	return finder, all

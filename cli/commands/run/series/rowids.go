@@ -12,22 +12,22 @@ import (
 // This file gives each row the id by which package syncer knows it. The id comes from the row's content and not from its place, so a user
 // may sort the list or insert rows. For example, the row 1,2 under the heading lr,depth has the same id as the row 2,1 under depth,lr.
 
-// digester names rows by their cells and the names of their columns, in whatever order the table has these.
-type digester struct {
+// rowHasher names rows by their cells and the names of their columns, in whatever order the table has these.
+type rowHasher struct {
 	columns []string
 	order   []int // the indexes of the columns, sorted by their names
 }
 
-func newDigester(columns []string) digester {
-	d := digester{columns: columns}
+func newRowHasher(columns []string) rowHasher {
+	d := rowHasher{columns: columns}
 	for _, name := range slices.Sorted(slices.Values(columns)) {
 		d.order = append(d.order, slices.Index(columns, name))
 	}
 	return d
 }
 
-// of returns the digest of a row. Records store it.
-func (d digester) of(row string) string {
+// digest returns the digest of a row. Records store it.
+func (d rowHasher) digest(row string) string {
 	if len(d.columns) == 0 {
 		return syncer.Digest("\x00" + row)
 	}
@@ -47,10 +47,10 @@ func (d digester) of(row string) string {
 
 // IDsOf returns the id of each row: its digest, and for each repetition also a number.
 func IDsOf(columns, rows []string) []string {
-	d := newDigester(columns)
+	d := newRowHasher(columns)
 	seen := make(map[string]int, len(rows))
 	return task.Map(rows, func(row string) string {
-		digest := d.of(row)
+		digest := d.digest(row)
 		seen[digest]++
 		if n := seen[digest]; n > 1 {
 			return digest + "." + strconv.Itoa(n)
@@ -74,8 +74,8 @@ func (s *Series) itemOf(name string) string {
 	return r.byID[name]
 }
 
-// ItemsOf returns the items of the job for some items of package syncer.
-func (s *Series) ItemsOf(names []string) []string { return task.Map(names, s.itemOf) }
+// JobItems returns the items of the job for some items of package syncer.
+func (s *Series) JobItems(names []string) []string { return task.Map(names, s.itemOf) }
 
 // IsAwaited reports whether an earlier job has the items that a delivery awaits.
 func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
@@ -83,7 +83,7 @@ func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })
 	}
 	st := &job.Stages[0]
-	digests := newDigester(st.Columns)
+	digests := newRowHasher(st.Columns)
 	rows := st.Items
 	if len(rows) == 0 {
 		rows = []string{""} // a single command
@@ -94,7 +94,7 @@ func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 		if awaitedID == "" {
 			continue
 		}
-		isSameRow := strings.HasPrefix(awaitedID, digests.of(row))
+		isSameRow := strings.HasPrefix(awaitedID, digests.digest(row))
 		if !isSameRow {
 			return false // the delivery awaits a job of another cluster that has the same job id
 		}

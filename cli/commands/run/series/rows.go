@@ -31,7 +31,7 @@ type Rows struct {
 
 	ids      []string          // the id of each row in Series.Files
 	byID     map[string]string // the text of each row; nil until it is needed
-	named    namedFiles
+	named    lookupCache
 	command  string // see syncer.Inputs
 	outFiles []outFile
 }
@@ -78,12 +78,12 @@ func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 	for i, text := range s.Files {
 		rows[i] = syncer.Row{Text: text, IsCommand: s.IsSingle()}
 		items[i] = f.RowItem(r.ids[i], &rows[i])
-		sent, err := s.ownLists(text)
+		sent, err := s.itemFileLists(text)
 		if err != nil {
-			items[i].Lack = err.Error()
+			items[i].MissingInput = err.Error()
 			continue
 		}
-		inputs, _ := filter.inputsAmong(sent)
+		inputs, _ := filter.filterLists(sent)
 		s.addFiles(f, &rows[i], inputs)
 	}
 	return items
@@ -92,8 +92,8 @@ func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 // addFiles gives a row the files that are sent for it, and those that its words name.
 func (s *Series) addFiles(f *syncer.Folder, row *syncer.Row, sent [][]syncer.File) {
 	r := s.Rows
-	words := r.ownNames(s.Stage(), row.Text)
-	named := r.lookUp(f, words)
+	args := r.rowPaths(s.Stage(), row.Text)
+	named := r.resolveArgs(f, args)
 	switch {
 	case len(sent)+len(named) == 0: // the row has no files
 	case len(sent) == 1 && len(named) == 0:
@@ -101,8 +101,8 @@ func (s *Series) addFiles(f *syncer.Folder, row *syncer.Row, sent [][]syncer.Fil
 	case len(sent) == 0 && len(named) == 1:
 		row.Files = named[0].sorted
 	default:
-		join := func() []syncer.File { return slices.Concat(joinSent(sent), joinNamed(named, len(words))) }
-		namedLists := task.Map(named, func(w wordFiles) []syncer.File { return w.sorted })
+		join := func() []syncer.File { return slices.Concat(mergeSorted(sent), mergeArgFiles(named, len(args))) }
+		namedLists := task.Map(named, func(w argFiles) []syncer.File { return w.sorted })
 		lists := slices.Concat(sent, namedLists)
 		if slices.ContainsFunc(lists, isLong) { // rows share a long list, and joining would copy it for each of them
 			row.Parts = &syncer.Parts{Lists: lists, Join: join}

@@ -29,8 +29,8 @@ func TestRowsKeepTheirKeysAndDigests(t *testing.T) {
 	stage := task.StageSpec{Command: []string{"python3", "fit.py", "${LANJOBS_ITEM_LR}"}, Results: []string{"out/*"}, Workdir: "/home/me"}
 	s := &Series{Outline: &task.Spec{Name: "python3", Stages: []task.StageSpec{stage}}}
 	s.Rows = &Rows{Rows: &typed.Rows{List: "./grid.csv", Script: "fit.py", Workdir: ".", Columns: []string{"lr"}}}
-	work, err := s.rowWork(t.Context(), nil, s.Outline, "inputs")
-	got := slices.Concat([]string{s.Key(), work}, IDsOf([]string{"lr"}, []string{"1", "1"}), IDsOf(nil, []string{""}))
+	work, err := s.rowCacheKey(t.Context(), nil, s.Outline, "inputs")
+	got := slices.Concat([]string{s.ManifestKey(), work}, IDsOf([]string{"lr"}, []string{"1", "1"}), IDsOf(nil, []string{""}))
 	want := []string{`rows python3 "grid.csv" "fit.py" ["out/*"]`, "d2005a5397bc6e3a", "1ae30433c923e5fb", "1ae30433c923e5fb.2", "6e340b9cffb37a98"}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %#v, %v", got, err)

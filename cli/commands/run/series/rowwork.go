@@ -15,44 +15,44 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// rowLine describes a line over rows to package syncer: its items, their results and the work.
-func (s *Series) rowLine(ctx context.Context, f *syncer.Folder) (line syncer.Line, err error) {
-	s.Rows.command, err = s.rowWork(ctx, f, s.withoutFolderNames(), "")
+// describeRows describes a line over rows to package syncer: its items, their results and the work.
+func (s *Series) describeRows(ctx context.Context, f *syncer.Folder) (inv syncer.Invocation, err error) {
+	s.Rows.command, err = s.rowCacheKey(ctx, f, s.withoutFolderNames(), "")
 	if err != nil {
-		return line, err
+		return inv, err
 	}
-	s.Rows.lookAnew()
-	line.Items = s.rowItems(ctx, f)
-	s.addKinds(&line)
+	s.Rows.resetLookupCache()
+	inv.Items = s.rowItems(ctx, f)
+	s.addKinds(&inv)
 	results := s.results()
-	line.Results = func(id string) ([]string, bool) {
+	inv.Results = func(id string) ([]string, bool) {
 		if len(s.Stage().Results) == 0 {
 			return nil, false // there is nothing to adopt
 		}
 		return results(s.itemOf(id))
 	}
-	inputs, err := s.sharedInputs(ctx, f, s.Outline)
+	inputs, err := s.scanSharedInputs(ctx, f, s.Outline)
 	if err != nil {
-		return line, err
+		return inv, err
 	}
-	line.Newest = inputs.newest
-	line.Watched, line.Overwritable = inputs.named, inputs.overwritable
-	line.MayBeOutputs = inputs.mayBeOutputs
-	line.RunsElsewhere = s.Rows.OtherCopy != nil
-	line.Work, err = s.rowWork(ctx, f, s.Outline, inputs.digest)
+	inv.NewestInput = inputs.newest
+	inv.Watched, inv.Overwritable = inputs.named, inputs.overwritable
+	inv.MayBeOutputs = inputs.mayBeOutputs
+	inv.RunsElsewhere = s.Rows.OtherCopy != nil
+	inv.CacheKey, err = s.rowCacheKey(ctx, f, s.Outline, inputs.digest)
 	if err == nil && len(s.Stage().Results) > 0 {
-		line.Unnamed, err = s.rowWork(ctx, f, s.withoutFolderNames(), inputs.digest)
+		inv.KeyWithoutDirs, err = s.rowCacheKey(ctx, f, s.withoutFolderNames(), inputs.digest)
 	}
-	return line, err
+	return inv, err
 }
 
-// rowWork returns the digest of the work of a line over rows: its command and its shared inputs. inputs stands for the files of the job.
-func (s *Series) rowWork(ctx context.Context, f *syncer.Folder, spec *task.Spec, inputs string) (string, error) {
+// rowCacheKey returns the digest of the work of a line over rows: its command and its shared inputs. inputs stands for the files of the job.
+func (s *Series) rowCacheKey(ctx context.Context, f *syncer.Folder, spec *task.Spec, inputs string) (string, error) {
 	bare, st := *spec, spec.Stages[0]
 	bare.Files, st.Files = nil, nil
 	st.Workdir = s.Rows.Workdir
 	bare.Stages = []task.StageSpec{st}
-	command, err := WorkOf(ctx, f, &bare)
+	command, err := CacheKeyOf(ctx, f, &bare)
 	var order []string
 	if slices.ContainsFunc(st.Texts(), namesWholeRow) {
 		order = s.Rows.Columns
@@ -65,8 +65,8 @@ func namesWholeRow(text string) bool {
 	return strings.Count(text, "LANJOBS_ITEM") > strings.Count(text, task.ColumnPrefix)
 }
 
-// shared describes the files that all rows read.
-type shared struct {
+// sharedInputs describes the files that all rows read.
+type sharedInputs struct {
 	digest       string
 	newest       int64               // the latest of their dates
 	named        []syncer.File       // those that the command names, and that are not sent
@@ -74,13 +74,13 @@ type shared struct {
 	mayBeOutputs map[string]task.Sum // the same
 }
 
-// sharedInputs looks at the files that all rows read. It removes those from the job that the line itself writes.
-func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.Spec) (all shared, err error) {
+// scanSharedInputs looks at the files that all rows read. It removes those from the job that the line itself writes.
+func (s *Series) scanSharedInputs(ctx context.Context, f *syncer.Folder, spec *task.Spec) (all sharedInputs, err error) {
 	in := syncer.Inputs{Command: s.Rows.command, Sums: map[string]task.Sum{}}
 	all.overwritable = map[string]task.Sum{}
 	all.mayBeOutputs = map[string]task.Sum{}
 	s.Rows.outFiles = nil
-	expected := s.expectedAmong(spec)
+	expected := s.resultPathsIfSent(spec)
 	for _, files := range []*[]task.File{&spec.Files, &spec.Stages[0].Files} {
 		var sent []task.File
 		for _, file := range *files {
@@ -91,7 +91,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 				sent = append(sent, file)
 				continue
 			}
-			seen, err := s.lookAt(ctx, f, file, expected)
+			seen, err := s.classify(ctx, f, file, expected)
 			if err != nil {
 				return all, err
 			}
@@ -105,7 +105,7 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 			case roleList, roleMade:
 				in.Own = append(in.Own, file.Name)
 			case rolePrinted:
-				in.Printed = append(in.Printed, syncer.Output{Name: file.Name, Sum: seen.sum})
+				in.OutputFiles = append(in.OutputFiles, syncer.OutputFile{Name: file.Name, Sum: seen.sum})
 			}
 			if seen.role == roleInput || seen.role == roleList || seen.wasInput {
 				sent = append(sent, file)
@@ -113,8 +113,8 @@ func (s *Series) sharedInputs(ctx context.Context, f *syncer.Folder, spec *task.
 		}
 		*files = sent
 	}
-	s.Rows.lookAnew()
-	all.named = joinNamed(s.Rows.lookUp(f, s.Rows.Names), len(s.Rows.Names))
+	s.Rows.resetLookupCache()
+	all.named = mergeArgFiles(s.Rows.resolveArgs(f, s.Rows.Names), len(s.Rows.Names))
 	for _, file := range all.named {
 		stamp, _ := syncer.StampOf(file.Path) // SharedSum reports a file that is gone
 		all.newest = max(all.newest, stamp.Modified)
@@ -142,30 +142,30 @@ const (
 	rolePrinted // it has the output of a run
 )
 
-// seenFile is a file of --files.
-type seenFile struct {
+// classifiedFile is a file of --files.
+type classifiedFile struct {
 	role     role
 	sum      task.Sum
 	date     int64
 	wasInput bool // a report has replaced it, and tasks may still need it
 }
 
-// lookAt finds the role of a file. expected has the paths of the rows' results.
-func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, expected map[string]bool) (seenFile, error) {
+// classify finds the role of a file. expected has the paths of the rows' results.
+func (s *Series) classify(ctx context.Context, f *syncer.Folder, file task.File, expected map[string]bool) (classifiedFile, error) {
 	r, path := s.Rows, s.PathOf(file.Name)
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return seenFile{}, err
-	case r.takesOutput(info):
+		return classifiedFile{}, err
+	case r.writesTo(info):
 		r.outFiles = append(r.outFiles, outFile{name: file.Name, isLog: os.SameFile(r.Stderr, info)})
-		return seenFile{role: rolePrinted}, nil
+		return classifiedFile{role: rolePrinted}, nil
 	case r.sendsByName(file.Name):
-	case isRecord(file.Name), expected[path], s.isInResultDir(path) && f.Made(path):
-		return seenFile{role: roleMade}, nil
+	case isStateFile(file.Name), expected[path], s.isInResultDir(path) && f.IsOwnResult(path):
+		return classifiedFile{role: roleMade}, nil
 	}
-	seen := seenFile{date: info.ModTime().UnixNano()}
-	seen.sum, err = sumOfSent(ctx, f, file, path)
+	seen := classifiedFile{date: info.ModTime().UnixNano()}
+	seen.sum, err = sentFileSum(ctx, f, file, path)
 	output, isOutput := f.Inputs.OutputAt(r.command, file.Name, seen.sum)
 	isReport, wasInput := f.Inputs.IsReport(file.Name)
 	switch {
@@ -177,7 +177,7 @@ func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, e
 		seen.role = roleList
 	case r.OutPipe && info.Size() == 0 && f.IsBeingWritten(path):
 		r.outFiles = append(r.outFiles, outFile{name: file.Name, isLog: true})
-		return seenFile{role: rolePrinted}, nil
+		return classifiedFile{role: rolePrinted}, nil
 	case isOutput:
 		seen.role = rolePrinted
 		seen.sum = output.Sum
@@ -188,15 +188,15 @@ func (s *Series) lookAt(ctx context.Context, f *syncer.Folder, file task.File, e
 	return seen, err
 }
 
-// sumOfSent returns the checksum of a file that a job has in its spec, or will read from a path.
-func sumOfSent(ctx context.Context, f *syncer.Folder, file task.File, path string) (task.Sum, error) {
+// sentFileSum returns the checksum of a file that a job has in its spec, or will read from a path.
+func sentFileSum(ctx context.Context, f *syncer.Folder, file task.File, path string) (task.Sum, error) {
 	if file.Size > 0 {
 		return f.Inputs.SharedSum(ctx, path)
 	}
 	return transfer.SumInSpec(file), nil
 }
 
-func isRecord(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
+func isStateFile(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
 
 func (s *Series) isInResultDir(path string) bool {
 	return len(s.Stage().Results) > 0 && strings.HasPrefix(syncer.Fold(path), syncer.Fold(s.ResultDir()))
@@ -205,8 +205,8 @@ func (s *Series) isInResultDir(path string) bool {
 // sendsByName reports whether --files names a file literally. It is then an input, even if it is a result too.
 func (r *Rows) sendsByName(name string) bool { return namesLiterally(r.Patterns, name) }
 
-func namesLiterally(words []string, name string) bool {
-	return slices.ContainsFunc(words, func(word string) bool { return filepath.ToSlash(filepath.Clean(word)) == name })
+func namesLiterally(args []string, name string) bool {
+	return slices.ContainsFunc(args, func(arg string) bool { return filepath.ToSlash(filepath.Clean(arg)) == name })
 }
 
 // isList reports whether the rows come from a file.

@@ -34,8 +34,8 @@ func (s *Series) isFolderOfResult(f task.File) bool {
 	return f.IsFolder() && slices.ContainsFunc(s.Stage().Results, func(pattern string) bool { return transfer.MatchesForAnyItem(pattern, f.Name) })
 }
 
-// expectedAmong returns the set of the paths of all items' results. It returns nil if no file that the job sends to all shards may be one.
-func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
+// resultPathsIfSent returns the set of the paths of all items' results. It returns nil if no file that the job sends to all shards may be one.
+func (s *Series) resultPathsIfSent(spec *task.Spec) map[string]bool {
 	lastStage := &spec.Stages[len(spec.Stages)-1]
 	sent := slices.Concat(spec.Files, lastStage.Files)
 	if !slices.ContainsFunc(sent, s.mayBeResult) {
@@ -44,16 +44,16 @@ func (s *Series) expectedAmong(spec *task.Spec) map[string]bool {
 	expected := map[string]bool{}
 	results := s.results()
 	for _, item := range s.Files {
-		for _, path := range s.expectedOf(item, results) {
+		for _, path := range s.resultPathsOf(item, results) {
 			expected[path] = true
 		}
 	}
 	return expected
 }
 
-// expectedOf returns the paths of an item's results. If none is known and a pattern of the results matches the item itself, the command
+// resultPathsOf returns the paths of an item's results. If none is known and a pattern of the results matches the item itself, the command
 // is taken to change the item in place, so the item is its own result.
-func (s *Series) expectedOf(item string, results func(item string) ([]string, bool)) []string {
+func (s *Series) resultPathsOf(item string, results func(item string) ([]string, bool)) []string {
 	paths, _ := results(item)
 	matchesItem := func(pattern string) bool { return glob.Match(pattern, item) }
 	if len(paths) == 0 && slices.ContainsFunc(s.Stage().Results, matchesItem) {

@@ -42,8 +42,8 @@ func (c catchUp) hasFilesOf(other catchUp) bool {
 	return c.inputs == other.inputs && c.results == other.results
 }
 
-// after returns the Extra for the present files of an item. It is the recorded one if the item need not run.
-func (c catchUp) after(recorded catchUp) catchUp {
+// next returns the Extra for the present files of an item. It is the recorded one if the item need not run.
+func (c catchUp) next(recorded catchUp) catchUp {
 	hasSameCause := recorded.cause == c.cause || recorded.cause == ""
 	onlyResultsDiffer := hasSameCause && recorded.inputs == c.inputs
 	switch {
@@ -57,36 +57,36 @@ func (c catchUp) after(recorded catchUp) catchUp {
 
 // siblings finds the items that get results of other items.
 type siblings struct {
-	extras    *extras
-	filter    *inputFilter // leaves only the results
-	resultsOf func(item string) ([]string, bool)
-	isInPlace func() bool
-	digests   map[*syncer.Item]string // see catchUp.results
+	extraHasher *extraHasher
+	filter      *inputFilter // leaves only the results
+	resultsOf   func(item string) ([]string, bool)
+	isInPlace   func() bool
+	digests     map[*syncer.Item]string // see catchUp.results
 }
 
-func (s *Series) newSiblings(inputs *inputFilter, x *extras) *siblings {
+func (s *Series) newSiblings(inputs *inputFilter, x *extraHasher) *siblings {
 	isNoResult := func(file syncer.File) bool { return !inputs.isResult(file) }
 	isInPlace := func() bool {
-		named := s.namedResults()
+		named := s.predictedResults()
 		return slices.ContainsFunc(s.Files, func(item string) bool { return named[s.PathOf(item)] })
 	}
 	finder := sync.OnceValue(s.results)
 	return &siblings{
-		extras:    x,
-		filter:    &inputFilter{series: s, isOwn: isNoResult, long: map[*syncer.File][]syncer.File{}},
-		resultsOf: func(item string) ([]string, bool) { return finder()(item) },
-		isInPlace: sync.OnceValue(isInPlace),
-		digests:   map[*syncer.Item]string{},
+		extraHasher: x,
+		filter:      &inputFilter{series: s, excludes: isNoResult, long: map[*syncer.File][]syncer.File{}},
+		resultsOf:   func(item string) ([]string, bool) { return finder()(item) },
+		isInPlace:   sync.OnceValue(isInPlace),
+		digests:     map[*syncer.Item]string{},
 	}
 }
 
-// note looks for results of other items in the lists of an item. Work in place never catches up, because that would be a second pass.
-func (b *siblings) note(item *syncer.Item, lists [][]syncer.File) error {
+// record looks for results of other items in the lists of an item. Work in place never catches up, because that would be a second pass.
+func (b *siblings) record(item *syncer.Item, lists [][]syncer.File) error {
 	if b.isInPlace() {
 		return nil
 	}
 	isOnlyMatch := func(files []syncer.File) bool { return len(files) == 1 } // it is an input already
-	results, _ := b.filter.inputsAmong(slices.DeleteFunc(slices.Clone(lists), isOnlyMatch))
+	results, _ := b.filter.filterLists(slices.DeleteFunc(slices.Clone(lists), isOnlyMatch))
 	own, _ := b.resultsOf(item.Name)
 	slices.Sort(own)
 	isOfAnother := func(file syncer.File) bool {
@@ -97,28 +97,28 @@ func (b *siblings) note(item *syncer.Item, lists [][]syncer.File) error {
 		return nil
 	}
 	described := syncer.Item{Name: item.Name, Path: item.Path}
-	err := b.extras.describe(&described, results)
-	b.digests[item] = described.Extra
-	item.WasExtra = nil // it would accept an Extra without these results
+	err := b.extraHasher.setDigest(&described, results)
+	b.digests[item] = described.ExtraDigest
+	item.MatchesLegacyExtra = nil // it would accept an Extra without these results
 	return err
 }
 
-// addTo gives the noted items of a line their catchUp.
-func (b *siblings) addTo(f *syncer.Folder, line *syncer.Line) {
+// apply gives the noted items of a line their catchUp.
+func (b *siblings) apply(f *syncer.Folder, inv *syncer.Invocation) {
 	if len(b.digests) == 0 {
 		return
 	}
-	causes := []string{line.Work}
-	for _, item := range line.Items {
+	causes := []string{inv.CacheKey}
+	for _, item := range inv.Items {
 		stamp, _ := syncer.StampOf(item.Path) // the plan leaves out a source that is gone
-		causes = append(causes, fmt.Sprint(stamp.Size, stamp.Modified, item.Extra))
+		causes = append(causes, fmt.Sprint(stamp.Size, stamp.Modified, item.ExtraDigest))
 	}
 	cause := syncer.Digest(fmt.Sprintf("%q", causes))
 	for item, results := range b.digests {
-		now := catchUp{inputs: item.Extra, results: results, cause: cause}
-		wasExtra := item.WasExtra
-		item.Extra = now.after(parseCatchUp(f.RecordedExtra(item.Path))).String()
-		item.WasExtra = func(extra string) bool {
+		now := catchUp{inputs: item.ExtraDigest, results: results, cause: cause}
+		wasExtra := item.MatchesLegacyExtra
+		item.ExtraDigest = now.next(parseCatchUp(f.RecordedExtra(item.Path))).String()
+		item.MatchesLegacyExtra = func(extra string) bool {
 			return now.hasFilesOf(parseCatchUp(extra)) || extra != now.inputs && wasExtra(extra)
 		}
 	}

@@ -28,14 +28,14 @@ func (s *Series) withoutFolderNames() *task.Spec {
 	spec := s.Outline
 	for _, f := range folders {
 		if f.name != "." {
-			spec = f.removeFrom(spec)
+			spec = f.replaceIn(spec)
 		}
 	}
 	return spec
 }
 
-// removeFrom replaces the name only where it certainly means the folder. In "tesseract -l deu", it may not, and the results would differ.
-func (f namedFolder) removeFrom(spec *task.Spec) *task.Spec {
+// replaceIn replaces the name only where it certainly means the folder. In "tesseract -l deu", it may not, and the results would differ.
+func (f namedFolder) replaceIn(spec *task.Spec) *task.Spec {
 	name := `(?:\./)?` + regexp.QuoteMeta(strings.ToValidUTF8(f.name, "?"))
 	startOfPath := regexp.MustCompile(`(^|[\s"'=<>(:#])` + name + `/`)
 	operandOfMkdir := regexp.MustCompile(`(\bmkdir (?:-p )?["']?)` + name + `(["'\s;&]|$)`)

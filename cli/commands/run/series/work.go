@@ -17,33 +17,33 @@ import (
 // For example, a line has --files . and writes out/a.txt. The next run finds out/a.txt and the record among the files to send. If they
 // counted, each run would outdate its own results. An edit of the script in that folder does change the work.
 
-// Work returns the digest of the work for a job of the series (syncer.Line.Work). If the items are files, it also removes the record and the
+// CacheKey returns the digest of the work for a job of the series (syncer.Line.Work). If the items are files, it also removes the record and the
 // results from the files that spec sends.
-func (s *Series) Work(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
+func (s *Series) CacheKey(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	if s.Collection != nil {
-		return s.Collection.Work(), nil
+		return s.Collection.CacheKey(), nil
 	}
 	if s.Rows != nil {
-		inputs, err := s.sharedInputs(ctx, f, spec)
+		inputs, err := s.scanSharedInputs(ctx, f, spec)
 		if err != nil {
 			return "", err
 		}
-		return s.rowWork(ctx, f, spec, inputs.digest)
+		return s.rowCacheKey(ctx, f, spec, inputs.digest)
 	}
 	s.removeOwnOutput(f, spec)
 	counted := s.withEmptyLog(s.withoutReports(spec))
-	return WorkOf(ctx, f, counted)
+	return CacheKeyOf(ctx, f, counted)
 }
 
 // removeOwnOutput removes the record and the line's results from the files that a job sends.
 func (s *Series) removeOwnOutput(f *syncer.Folder, spec *task.Spec) {
-	isExpectedResult := s.expectedAmong(spec)
+	isExpectedResult := s.resultPathsIfSent(spec)
 	isOwnOutput := func(file task.File) bool {
 		path := s.PathOf(file.Name)
-		if isRecord(file.Name) || isExpectedResult[path] || s.isFolderOfResult(file) {
+		if isStateFile(file.Name) || isExpectedResult[path] || s.isFolderOfResult(file) {
 			return true
 		}
-		return s.mayBeResult(file) && f.Made(path)
+		return s.mayBeResult(file) && f.IsOwnResult(path)
 	}
 	spec.Files = slices.DeleteFunc(spec.Files, isOwnOutput)
 	for i := range spec.Stages {
@@ -66,8 +66,8 @@ func (s *Series) withoutReports(spec *task.Spec) *task.Spec {
 	return &out
 }
 
-// WorkOf returns the digest of all that the results of a job depend on, besides its items. It computes the checksums that its files lack.
-func WorkOf(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
+// CacheKeyOf returns the digest of all that the results of a job depend on, besides its items. It computes the checksums that its files lack.
+func CacheKeyOf(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	return digestWith(ctx, f, spec, transfer.DigestOf)
 }
 
@@ -78,7 +78,7 @@ type jobDigest func(spec *task.Spec, sumOf func(task.File) task.Sum) string
 func digestWith(ctx context.Context, f *syncer.Folder, spec *task.Spec, digest jobDigest) (string, error) {
 	var firstErr error
 	sumOf := func(file task.File) task.Sum {
-		sum, err := sumOfSent(ctx, f, file, transfer.PathOf(spec, file.Name))
+		sum, err := sentFileSum(ctx, f, file, transfer.PathOf(spec, file.Name))
 		firstErr = cmp.Or(firstErr, err)
 		return sum
 	}

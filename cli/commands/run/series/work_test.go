@@ -14,7 +14,7 @@ func TestOnlyTheNameOfAFolderIsLeftOutOfTheWork(t *testing.T) {
 		s := &Series{Outline: &task.Spec{Params: []task.Param{{Name: "from", Type: task.ParamFolder, Value: in}},
 			Stages: []task.StageSpec{{Run: script, Results: []string{out + "/*.txt"}}}}}
 		s.Patterns = []string{in + "/**"}
-		digest, err := WorkOf(t.Context(), nil, s.withoutFolderNames())
+		digest, err := CacheKeyOf(t.Context(), nil, s.withoutFolderNames())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,8 +38,8 @@ func TestDigestsOfALineNeverChange(t *testing.T) {
 		Stages: []task.StageSpec{{Command: []string{"sh", "-c", "./f > out/${LANJOBS_ITEM_STEM}.txt"}, Results: []string{"out/*"}, Env: []task.KV{{Name: "A", Value: "b"}}}}}
 	spec.Files = append(spec.Files, task.File{Name: "node_modules/.bin/tool"}) // version 0.7.0 has not sent it
 	spec.Incidental = map[string]bool{"node_modules/.bin/tool": true}
-	work, err := WorkOf(t.Context(), nil, spec)
-	if got := work + " " + syncer.Digest((&Series{Outline: spec}).Key()); got != "b1babe7d13c4daa0 c940b27660e45a51" || err != nil {
+	work, err := CacheKeyOf(t.Context(), nil, spec)
+	if got := work + " " + syncer.Digest((&Series{Outline: spec}).ManifestKey()); got != "b1babe7d13c4daa0 c940b27660e45a51" || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
