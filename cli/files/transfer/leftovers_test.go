@@ -100,7 +100,7 @@ func TestAFileThatAnEarlierRunHasLeftInAResultFolderIsNamed(t *testing.T) {
 	} {
 		h := newHome(t)
 		spec := task.Spec{Stages: []task.StageSpec{{Name: "main", Items: c.items, Results: []string{c.pattern}}}}
-		h.finish(spec, madeFiles("a/1", "a/2")...)
+		h.must(h.fetch(&Results{Job: "j0"}, spec.Stages[0], madeFiles("a/1", "a/2")))
 		h.put("a/own", "x")
 		said := h.finish(spec, madeFiles("a/1")...)
 		if c.isNamed && !strings.Contains(said, "job: a/2. ") || !c.isNamed && said != "" {

@@ -16,6 +16,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/wording"
 )
 
 // A result folder that one task fills is one thing, such as a git repository, which a stale file would damage. So once all of it has arrived,
@@ -94,10 +95,11 @@ func (s ResultSet) FolderOf(f task.File) string {
 	return ""
 }
 
-// removeObsolete removes the obsolete files from each sole folder that has arrived whole. Like any change of an existing file, that needs
-// Force or a Step. list has all results of the selected tasks.
+// removeObsolete removes the obsolete files from each sole folder that has arrived whole. Like any change of an existing file, that needs Force
+// or a Step, unless this command has copied the file. It is an error if a folder stays a mix of two attempts of its task. list has all results
+// of the selected tasks.
 func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView) (err error) {
-	if r.Sources == nil || !r.Force && r.Step == nil {
+	if r.Sources == nil {
 		return nil
 	}
 	sole := SoleResults(r.Sources.spec)
@@ -105,10 +107,18 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 	for _, v := range list {
 		isListed[syncer.Fold(v.Name)] = true
 	}
-	var removed []string
+	var removed, left []string
 	for _, folder := range r.wholeFolders(sole, list) {
 		for _, name := range r.filesIn(folder, sole) {
-			if isListed[syncer.Fold(name)] || !r.mayRemove(ctx, name) {
+			_, wasCopied := r.copied.Load(name)
+			isAllowed := r.Force || r.Step != nil || wasCopied
+			if isListed[syncer.Fold(name)] {
+				continue
+			}
+			if !isAllowed && r.isOfOtherAttempt(name) && r.mayRemove(ctx, name) {
+				left = append(left, name)
+			}
+			if !isAllowed || !r.mayRemove(ctx, name) {
 				continue
 			}
 			if failure := r.remove(name); failure != nil {
@@ -121,7 +131,20 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 	if len(removed) > 0 && r.Step == nil { // the program of a step has deleted them itself
 		r.Call.Report.Note("%s", syncer.ObsoleteNote(removed, replaced.Folder{Dir: r.Into}, r.Expiry.keepsNone()))
 	}
+	if len(left) > 0 && err == nil {
+		r.leftOlder.Store(true)
+		names := wording.FirstFew(task.Map(left, task.ShowFile), shownKept, ", ")
+		return task.NewProblem(task.ErrConflict, "a result folder also has files of another run of its task: "+names+".", r.replacing(left).String())
+	}
 	return err
+}
+
+// isOfOtherAttempt reports whether a file was delivered from this job, or from a job with the same work since this one was submitted. A repeated
+// run --sync starts such a job.
+func (r *Results) isOfOtherAttempt(name string) bool {
+	file := filepath.Join(r.Into, name)
+	receipt := r.History.ReceiptAt(file)
+	return receipt.Job == r.Job || receipt.Work != "" && r.Sources.isWrittenSinceSubmit(file) && receipt.Work == r.Sources.work()
 }
 
 // wholeFolders returns the sorted folders of a set that one task has made without a doubt, and of which all files have been copied.

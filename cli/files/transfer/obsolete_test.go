@@ -21,7 +21,7 @@ func (h *home) fetch(r *Results, st task.StageSpec, results []apitype.ResultView
 	h.api.Reply(apitype.ListResults, func(*http.Request) apitype.List[apitype.ResultView] {
 		return apitype.List[apitype.ResultView]{Items: results}
 	})
-	r.Call, r.Job, r.Into, r.History, r.Sources = h.call, "j1", h.into, h.history(), WatchSources(h.call, spec, h.into)
+	r.Call, r.Job, r.Into, r.History, r.Sources = h.call, cmp.Or(r.Job, "j1"), h.into, h.history(), WatchSources(h.call, spec, h.into)
 	return r.Finish(h.t.Context())
 }
 
@@ -53,7 +53,7 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 		h.put("a/notes", "x")
 		h.put("a/old/pack", cmp.Or(c.edit, "x"))
 
-		r := &Results{Force: !c.lacksForce}
+		r := &Results{Job: "j2", Force: !c.lacksForce}
 		if c.isStep {
 			r.Step = &Step{spec: &task.Spec{}}
 		}
@@ -73,6 +73,25 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 		}
 		if isKept := slices.Equal(h.kept(), []string{"x"}); isKept != (c.leaves && !c.keepsNone) {
 			t.Errorf("%s: %q are kept", name, h.kept())
+		}
+	}
+}
+
+func TestResultFolderNeverPassesAsAMixOfTwoAttempts(t *testing.T) {
+	st := task.StageSpec{Shards: 1, Results: []string{"a"}}
+	for _, isSameCommand := range []bool{false, true} {
+		h, r := newHome(t), &Results{}
+		h.must(h.fetch(r, st, madeFiles("a/old")))
+		if !isSameCommand {
+			err := h.fetch(&Results{}, st, madeFiles("a/new"))
+			if err == nil || !strings.Contains(task.Explain(err).Hint, "get j1 --force") || h.read("a/old") != "x" {
+				t.Fatalf("got the error %v, and %q in a/old; want the hint --force, and the file unchanged", err, h.read("a/old"))
+			}
+			r = &Results{Force: true}
+		}
+		h.must(h.fetch(r, st, madeFiles("a/new")))
+		if h.read("a/old") != "" || len(h.kept()) != 1 {
+			t.Errorf("same command: %t: a/old has %q, and %q are kept; want it moved aside", isSameCommand, h.read("a/old"), h.kept())
 		}
 	}
 }
