@@ -3,6 +3,8 @@ package syncer
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"slices"
 
 	"lanjobs/task"
@@ -57,7 +59,7 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 	isSource := func(c snapshot) bool { return c.path == e.path }
 	results = slices.DeleteFunc(slices.Clone(results), isSource)
 	inOwnFolders := slices.DeleteFunc(e.allResults(), func(c snapshot) bool { return isSource(c) || !isInOwnFolder(c) })
-	earlier := slices.Concat(e.lastResults(), inOwnFolders)
+	earlier := slices.Concat(e.lastResults(), inOwnFolders, d.fetchedByHand(ownFolders))
 	hasOldName := func(c snapshot) bool { return len(run.paths.findIn(c.path, earlier)) > 0 }
 	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
 	seen := map[string]bool{}
@@ -75,6 +77,22 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 		all = append(all, obsoleteResult{there, old.path, mayMove, isVersion})
 	}
 	return all
+}
+
+// fetchedByHand returns the files in some folders that have a receipt from a job of this manifest. If get or retry has delivered such a file,
+// no entry lists it.
+func (d *Delivery) fetchedByHand(folders []string) (files []snapshot) {
+	run := d.run
+	for _, folder := range folders {
+		_ = filepath.WalkDir(run.paths.abs(folder), func(path string, _ fs.DirEntry, _ error) error { // what cannot be read stays
+			receipt := run.inv.receiptAt(path)
+			if _, isOurs := run.manifest.noteOf(receipt.Job); isOurs && !receipt.IsInPlace {
+				files = append(files, receipt.snapshot(run.paths.rel(path)))
+			}
+			return nil
+		})
+	}
+	return files
 }
 
 // isAsDelivered reports whether the file there is an unchanged result of a job. recorded holds the item's snapshots for that path.

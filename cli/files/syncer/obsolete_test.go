@@ -49,6 +49,15 @@ func TestResultsThatAFolderNoLongerHasMoveAway(t *testing.T) {
 	}
 }
 
+func TestFileThatRetryHasAddedToAResultFolderMovesAwayToo(t *testing.T) {
+	w := shrinkingWorld(t)
+	w.deliverOutside("j1", "a/retried", "w(1)")
+	w.deliverOutside("other", "a/foreign", "kept")
+	w.wantRun(oneMade)
+	w.wantFile("a/retried", "")
+	w.wantFile("a/foreign", "kept")
+}
+
 func TestMovedObsoleteResultExpiresLikeAReplacedOne(t *testing.T) {
 	w := shrinkingWorld(t)
 	w.wantRun(oneMade)

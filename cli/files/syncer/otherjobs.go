@@ -27,7 +27,8 @@ func (l *Invocation) findExternal(ctx context.Context, item Item, path string, e
 	return l.FindExternal(ctx, item, path, except)
 }
 
-// wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with an outdated or doubtful file.
+// wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with an outdated or doubtful file,
+// or get has brought back the result of an earlier job.
 func (sf *staleFilter) wasOverwritten(ctx context.Context, item Item, results []snapshot) bool {
 	return slices.ContainsFunc(results, func(r snapshot) bool {
 		isSource := sf.paths.same(r.path, sf.paths.rel(item.Path))
@@ -35,8 +36,17 @@ func (sf *staleFilter) wasOverwritten(ctx context.Context, item Item, results []
 			return false
 		}
 		made := sf.inv.findExternal(ctx, item, sf.paths.abs(r.path), r.sum)
-		return made != nil && made.needsRerun()
+		return made != nil && made.needsRerun() || sf.isOfEarlierJob(ctx, item, r)
 	})
+}
+
+// isOfEarlierJob reports whether a recorded result was replaced by that of a job of this manifest which is not the item's last one.
+func (sf *staleFilter) isOfEarlierJob(ctx context.Context, item Item, recorded snapshot) bool {
+	e := sf.store.manifest.get(sf.paths.rel(item.Path))
+	receipt := sf.inv.receiptAt(sf.paths.abs(recorded.path))
+	_, isOurs := sf.store.manifest.noteOf(receipt.Job)
+	isOther := receipt.Job != e.last.job && receipt.Sum != recorded.sum && !recorded.wasAdopted()
+	return isOurs && isOther && sf.inv.isDeliveredBy(ctx, receipt.Job, sf.scanner, recorded.path)
 }
 
 // claimExternal finds the foreign or edited files among results that a job outside the manifest has made. It records them as old results of the item,
@@ -60,7 +70,7 @@ func (pl *planner) claimExternal(ctx context.Context, item Item, results []desti
 }
 
 // vouchFor reports whether existing results may be adopted: each has a receipt, a Checker will examine them, or the user trusts them. A file with a
-// receipt is marked as delivered. Call it after claimOutside has found no outdated one.
+// receipt is marked as delivered. Call it after claimExternal has found no outdated one.
 func (pl *planner) vouchFor(ctx context.Context, item Item, results []destination) bool {
 	haveReceipts := true
 	for i, r := range results {

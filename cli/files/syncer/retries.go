@@ -36,7 +36,8 @@ func (v JobVersion) isEditedAt(fence task.Fence) bool {
 
 // Success is a task that has succeeded.
 type Success struct {
-	Shard int    // identifies a row
+	Shard int    // identifies a row in its job
+	RowID string // identifies a row in any job
 	Path  string // identifies a source file
 	Fence task.Fence
 }
@@ -67,48 +68,52 @@ func (f *Folder) checkRetries(ctx context.Context, inv *Invocation) map[string]b
 		if !isOurs || note.version == versions[job].Tag {
 			continue
 		}
-		if err := c.compareJob(ctx, job, note, versions[job]); err != nil {
-			if ctx.Err() == nil {
-				f.Say("lanjobs: note: job %s may have newer results, but cannot be read now: %v", job, err)
-			}
-			continue
+		isSettled, err := c.compareJob(ctx, job, note, versions[job])
+		if err != nil && ctx.Err() == nil {
+			f.Say("lanjobs: note: job %s may have newer results, but cannot be read now: %v", job, err)
 		}
-		note.version = versions[job].Tag
-		m.putNote(job, note)
+		if isSettled {
+			note.version = versions[job].Tag
+			m.putNote(job, note)
+		}
 	}
 	return c.changed
 }
 
-// compareJob updates each entry whose task in job has a newer success. The entry is reopened to fetch that success if its inputs are unchanged, and
-// otherwise set to run again. Results in place and results that the user has edited stay, with a message. An entry that is done also
-// runs again if its task may have had other work than the submitted one.
-func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote, version JobVersion) error {
+// compareJob updates each entry whose item has a newer success in job. If the entry's outcome is from that job and its inputs are unchanged, it is
+// reopened to fetch the success. Otherwise it is set to run again. Results in place and results that the user has edited stay. An entry that is
+// done also runs again if its task may have had other work than the submitted one. isSettled is false if the next check must compare the job again.
+func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote, version JobVersion) (isSettled bool, _ error) {
 	successes, err := c.inv.Ledger.Successes(ctx, job)
 	if err != nil {
-		return err
+		return false, err
 	}
-	superseded := c.supersededBy(job, successes)
+	superseded, isSettled := c.supersededBy(job, successes)
 	if len(superseded) == 0 && version.Edits.Count == 0 {
-		return nil
+		return isSettled, nil
 	}
 	inputs, err := c.inv.jobInputs(ctx, job)
 	if err != nil {
-		return err
+		return false, err
 	}
 	c.indexItems()
 	mayHaveOtherKey := inputs != note.inputs || version.Edits.Count > 1 // a second edit may have undone the first
 	isDraft := func(e *entry) bool { return mayHaveOtherKey && version.isEditedAt(e.last.fence) }
-	var inPlace, edited []string
+	var edited []string
 	for _, e := range superseded {
 		receipt, isDelivered := unrecordedReceipt(ctx, c.inv, c.scanner, &e)
 		switch {
 		case isDelivered && c.manifest.jobHasKeyOf(receipt.Job, &e):
 			e.markDoneInPlace(c.scanner.tagResult(receipt.snapshot(e.path)))
+		case e.isDoneInPlace() && c.cfg.TrustsExisting:
+			c.askForSecondPass(&e)
 		case e.isDoneInPlace():
-			inPlace = append(inPlace, e.path)
-		case c.hasEditedResult(ctx, &e):
+			e = c.manifest.get(e.path) // with the old fencing token, each run finds the success again until the user decides
+			c.askForSecondPass(&e)
+			isSettled = false
+		case c.hasEditedResult(ctx, &e, job):
 			edited = append(edited, c.showSource(e.path))
-		case inputs == note.inputs && !isDraft(&e) && c.isUntouched(&e):
+		case e.last.job == job && inputs == note.inputs && !isDraft(&e) && c.isUntouched(&e):
 			c.manifest.reopen(&e)
 			c.changed[e.path] = true
 		default:
@@ -116,17 +121,34 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 			c.changed[e.path] = true
 		}
 		if ctx.Err() != nil { // a file was not read to its end
-			return context.Cause(ctx)
+			return false, context.Cause(ctx)
 		}
 		c.manifest.put(e)
 	}
-	c.sayNotFetched(job, inPlace, edited)
+	if len(edited) > 0 {
+		c.cfg.Say("lanjobs: note: job %s has newer results for %s. They are not fetched, because somebody has changed the earlier ones. "+
+			"To make a result again, move it away.", job, showFirstFew(edited))
+	}
 	c.rerunDrafts(job, isDraft, superseded)
-	return nil
+	return isSettled, nil
+}
+
+// askForSecondPass makes an item due whose task was retried after its result had replaced its source. The plan then needs the user's consent.
+func (c *retryCheck) askForSecondPass(e *entry) {
+	if !c.manifest.wasRetriedInPlace(e) {
+		c.manifest.retriedInPlace[e.path] = e.last
+		c.changed[e.path] = true
+	}
+}
+
+// wasRetriedInPlace reports whether askForSecondPass was called for e, and its item has not run since.
+func (r *manifest) wasRetriedInPlace(e *entry) bool {
+	last, wasRetried := r.retriedInPlace[e.path]
+	return wasRetried && last == e.last
 }
 
 // rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose work may differ from the command line's. It skips
-// the overtaken entries, which compareJob has dealt with, and work in place, which would get a second pass.
+// the superseded entries, which compareJob has dealt with, and work in place, which would get a second pass.
 func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, superseded []entry) {
 	isSuperseded := map[string]bool{}
 	for _, e := range superseded {
@@ -146,33 +168,36 @@ func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, supe
 	}
 }
 
-// supersededBy returns copies of the entries whose last attempt was in job, and whose task has a success with a higher fencing token. The copies
-// carry that token.
-func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (superseded []entry) {
+// supersededBy returns copies of the entries whose item has a success in job with a higher fencing token than their last attempt. The copies carry
+// that token. isComplete is false if such an item awaits another job, whose token is not known yet.
+func (c *retryCheck) supersededBy(job task.JobID, successes []Success) (superseded []entry, isComplete bool) {
 	ofShard, ofPath := map[int]task.Fence{}, map[string]task.Fence{}
 	for _, s := range successes {
 		if c.cfg.HasRows {
 			ofShard[s.Shard] = s.Fence
+			ofPath[ManifestDir+"/"+s.RowID] = s.Fence
 		} else {
 			ofPath[c.paths.rel(s.Path)] = s.Fence
 		}
 	}
+	isComplete = true
 	for _, e := range c.manifest.entries {
-		if e.last.job != job || e.job != "" || !e.isSource() {
-			continue
-		}
 		fence := ofPath[e.path]
-		if c.cfg.HasRows {
+		if c.cfg.HasRows && e.last.job == job { // equal rows have other ids in a job that has only some of them
 			fence = ofShard[e.shard]
 		}
-		isUnknown := e.state == stateDone && e.last.fence == 0 // a node before 0.13.0 has listed its results
-		if fence > e.last.fence && !isUnknown {
+		isUnknown := e.state == stateDone && e.last.fence == 0 // it was adopted, or a node before 0.13.0 has listed its results
+		switch {
+		case !e.isSource(), fence <= e.last.fence, isUnknown, e.job == job:
+		case e.job != "":
+			isComplete = false
+		case e.last.job == job, e.state == stateDone:
 			later := *e
 			later.last.fence = fence
 			superseded = append(superseded, later)
 		}
 	}
-	return superseded
+	return superseded, isComplete
 }
 
 // indexItems builds c.items on the first call.
@@ -200,14 +225,14 @@ func (e *entry) isDoneInPlace() bool {
 	return inPlace && (e.state == stateDone || slices.Contains(e.appliedKeys, e.cacheKey))
 }
 
-// hasEditedResult reports whether a person has changed a result of a finished item.
-func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry) bool {
+// hasEditedResult reports whether a person has changed a result of a finished item. A file that the retried job has delivered is no edit.
+func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry, retried task.JobID) bool {
 	return e.state == stateDone && slices.ContainsFunc(e.results, func(r snapshot) bool {
 		there, err := c.scanner.fileAt(r.path)
 		if err != nil || there.mayMatch(ctx, r) {
 			return false
 		}
-		return !c.inv.isDeliveredBy(ctx, e.last.job, c.scanner, r.path)
+		return !c.inv.isDeliveredBy(ctx, e.last.job, c.scanner, r.path) && !c.inv.isDeliveredBy(ctx, retried, c.scanner, r.path)
 	})
 }
 
@@ -249,18 +274,6 @@ func (e *entry) forceRerun() {
 	}
 }
 
-// sayNotFetched tells the user which newer results of job are not fetched, because the earlier ones were made in place or have been edited.
-func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
-	if len(inPlace) > 0 {
-		c.cfg.Warn("lanjobs: warning: job %s has newer results for %s. They are not fetched, because a retry may have been a second pass in place.",
-			job, showPaths(inPlace))
-	}
-	if len(edited) > 0 {
-		c.cfg.Say("lanjobs: note: job %s has newer results for %s. They are not fetched, because somebody has changed the earlier ones. "+
-			"To make a result again, move it away.", job, showFirstFew(edited))
-	}
-}
-
 // followRetries fetches or runs again the items whose tasks were retried during this run, until the manifest agrees with the ledger. It does nothing
 // if the run had no jobs.
 func (r *syncRun) followRetries(ctx context.Context, p *Plan, perJob int) error {
@@ -283,6 +296,7 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 	if r.cfg.HasRows {
 		r.scanner.indexRows(r.inv)
 	}
+	r.owners.invalidate() // it lacks the work in place of this run
 	r.owners.load()
 	steps, printed := r.resetItems(p, paths)
 	r.replan(ctx, steps)

@@ -251,13 +251,39 @@ func TestRunAfterAnUndoneEditDoesNotVouchForARetry(t *testing.T) {
 	w.wantFile("a.out", "w(1)")
 }
 
-func TestRetryOfAnOlderJobChangesNothing(t *testing.T) {
+func TestLaterSuccessInAnOlderJobRunsItsItemAgain(t *testing.T) {
 	w := oneFileDone(t)
 	w.write("a.src", "2")
 	w.wantRun(oneMade)
 	w.retry("j1", "a.src", "1")
+	w.wantRun(oneMade)
 	w.wantRun(Summary{Done: 1})
 	w.wantFile("a.out", "w(2)")
+	w.wantStarted(3)
+}
+
+func TestResultThatGetHasBroughtBackFromAnOlderJobIsMadeAgain(t *testing.T) {
+	w := oneFileDone(t)
+	w.cfg.Force = true
+	w.write("a.src", "2")
+	w.wantRun(oneMade)
+	w.deliverOutside("j1", "a.out", "w(1)")
+	w.wantRun(oneMade)
+	w.wantRun(Summary{Done: 1})
+	w.wantFile("a.out", "w(2)")
+}
+
+func TestRetryInAnOlderJobLeavesItsOtherItems(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.write("a.src", "1")
+	w.write("b.src", "2")
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
+	w.write("a.src", "3")
+	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+	w.retry("j2", "b.src", "again")
+	w.wantRun(Summary{Done: 2, Made: 1, Jobs: 1})
+	w.wantFile("a.out", "w(3)")
+	w.wantStarted(3)
 }
 
 func TestLaterSuccessLeavesAnEditedResult(t *testing.T) {
