@@ -62,7 +62,18 @@ func (p *play) keys() string {
 	if p.has("auto-retry") {
 		attempts = 2
 	}
-	return fmt.Sprintf("--set timeout=1h --set retry.attempts=%d --set retry.initial=100ms --set lease.ttl=%s", attempts, p.lease())
+	return fmt.Sprintf("--set timeout=1h --set retry.attempts=%d --set retry.initial=100ms --set lease.ttl=%s%s", attempts, p.lease(), p.place())
+}
+
+// place returns the flag that lets the worker use a shared folder.
+func (p *play) place() string {
+	switch {
+	case p.kind.shared && p.has("lost-machine"): // a machine that joins after the submit has not proved that it shares the folder
+		return " --workdir ."
+	case p.kind.shared && p.kind.isSync():
+		return " --here"
+	}
+	return ""
 }
 
 func (p *play) lease() time.Duration {
@@ -99,6 +110,7 @@ func (p *play) run() {
 	p.finishTaskOnOtherMachine()
 	for _, a := range p.actions {
 		p.settle()
+		p.lookAtFolder()
 		item := a.trouble(p)
 		if a.isLate {
 			p.end()
@@ -111,6 +123,7 @@ func (p *play) run() {
 	p.end()
 	p.judge(p.startAgain())
 	p.judgeRepeats()
+	p.judgeLosses()
 }
 
 // finishTaskOnOtherMachine gives a success to the machine that has not run the first item. A machine that has only failed is held back
@@ -353,6 +366,9 @@ func (p *play) retry(item, flags string) {
 	isRerun := strings.Contains(flags, "--all")
 	wasMadeAgain := !isRerun && p.kind.isSync() && p.lastAttemptSucceeded(item) // a repeated --sync has run the item in a second job
 	c := p.finish(p.start(line))
+	if strings.Contains(c.stderr(), "Nothing was retried") && strings.Contains(c.stderr(), secondPass) {
+		c = p.finish(p.start(line + " " + secondPass))
+	}
 	if wasMadeAgain && strings.Contains(c.stderr(), "nothing to retry") {
 		return
 	}

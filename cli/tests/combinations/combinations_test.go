@@ -108,7 +108,8 @@ func (c cell) isPlayable() bool {
 // regressionCells are sequences that have once broken a law. Few seeds draw them.
 const regressionCells = `sync:power-cut+update+late-cancel:hasty sync-file:power-cut+update+late-rerun csv:ctrl-c+cancel-waiting+lost-machine
 	shared:lost-machine+more-time sync-shared:lost-machine+pass-over sync-file:ctrl-c+late-update:hasty
-	json:away+fail+late-hint csv:away+late-hint`
+	json:away+fail+late-hint csv:away+late-hint sync-inplace:rerun folders:late-rerun sync-folders:ctrl-c+cancel-job
+	sync:update+late-pass-over sync-folders:update+late-pass-over`
 
 // chosenCells returns the cells of CELLS and SEEDS. Without either, it returns each kind with each action, at both speeds, and 600 seeds.
 // The regression cells come with any seeds.

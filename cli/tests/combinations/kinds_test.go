@@ -8,7 +8,7 @@ import (
 )
 
 // kind is a way to run a list of items and to get their results. Its lines are arguments of lanjobs. In them, JOB stands for the id of the
-// job, and KEYS for the flags that set its timeout, lease and attempts.
+// job, and KEYS for the flags that set its timeout, lease, attempts and folder.
 type kind struct {
 	name   string
 	stages string // of job.yaml; see play.stages
@@ -22,6 +22,7 @@ type kind struct {
 	batchSize int    // 0 without batches
 	oneByOne  bool   // a batch takes its items with lanjobs task next
 	inPlace   bool
+	folders   bool // each item is a folder, and so is its result
 	shared    bool // the tasks work in the user's folder
 	noResults bool // the job names no results, so only get fetches its files
 }
@@ -31,6 +32,8 @@ const (
 	eachFile  = run + "--files task.sh --each 'in/*.txt' "
 	eachRow   = run + "--files task.sh --csv rows.csv --header "
 	toFile    = "--results 'out/{/.}.txt' -- sh task.sh file {}"
+	eachDir   = run + "--files task.sh --each 'in/*/' "
+	toDir     = "--results 'out/{/}' -- sh task.sh tree {}"
 	toStdout  = "-- sh task.sh print {}"
 	runFile   = "run job.yaml KEYS"
 	get       = "get JOB --wait"
@@ -94,6 +97,7 @@ var kinds = []kind{
 	{name: "batch", line: eachFile + "--size 2 --results 'out/{/.}.txt' -- sh task.sh file {+}", again: get, files: outFolder, batchSize: 2},
 	{name: "batch-keep", line: eachFile + "--size 2 -k -- sh task.sh print {+}", again: "logs JOB -k", prints: true, batchSize: 2},
 	{name: "inplace", line: eachFile + "--force --optional-results {} -- sh task.sh append {}", again: get + " --force", files: "in/*.txt", inPlace: true},
+	{name: "folders", line: eachDir + toDir, again: get, files: "out/*/*.txt", folders: true},
 	{name: "shared", line: run + "--each 'in/*.txt' -- sh task.sh shared {}", again: "wait JOB", files: outFolder, shared: true},
 
 	{name: "file", stages: mapStage, line: runFile, again: get, files: outFolder},
@@ -113,6 +117,7 @@ var kinds = []kind{
 	{name: "sync-file", stages: mapStage, line: runFile + " --sync", files: outFolder},
 	{name: "sync-checkpoint", stages: checkpointStage, line: runFile + " --sync", files: outFolder},
 	{name: "sync-inplace", line: eachFile + "--sync --force --results {} -- sh task.sh append {}", files: "in/*.txt", inPlace: true},
+	{name: "sync-folders", line: eachDir + "--sync " + toDir, files: "out/*/*.txt", folders: true},
 	{name: "sync-csv", line: eachRow + "--sync -o csv " + toStdout, prints: true, atEnd: true},
 	{name: "sync-keep", line: eachRow + "--sync -k " + toStdout, prints: true},
 	{name: "sync-models", line: eachRow + "--sync -o csv --results 'out/{x}.txt' -- sh task.sh file {x}", files: outFolder, prints: true},

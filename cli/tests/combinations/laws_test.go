@@ -6,12 +6,14 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
 )
 
@@ -21,6 +23,8 @@ const maxHints = 3
 
 // interrupted is the exit code after a Ctrl-C.
 const interrupted = 130
+
+const secondPass = "--second-pass"
 
 // judge checks the laws 1 and 2. It waits for a command, and then follows the hints until the results are delivered.
 func (p *play) judge(c *command) {
@@ -108,6 +112,7 @@ func (p *play) touchRemade(line string) {
 
 // hints match the printed commands that lead to results, the most direct first. The other printed commands explain a failure.
 var hints = []*regexp.Regexp{
+	regexp.MustCompile(`(?m)lanjobs ((?:get|run) .*` + secondPass + `.*)$`),
 	regexp.MustCompile(`(?m)lanjobs (get \S+(?: --force| --wait)*)$`),
 	regexp.MustCompile(`lanjobs (logs \S+ (?:-k|-o json))`),
 	regexp.MustCompile(`lanjobs (show \S+ -o csv)`),
@@ -135,6 +140,7 @@ func (p *play) hint(c *command) string {
 func (p *play) flaws(c *command) (flaws []string) {
 	if p.kind.deliversFiles(c.line) {
 		flaws = append(flaws, p.compare(c, "the folder", p.inFolder())...)
+		flaws = append(flaws, p.missingFolders()...)
 	}
 	if p.kind.deliversTable(c.line) {
 		flaws = append(flaws, p.compare(c, "the output", c.inTable())...)
@@ -145,18 +151,10 @@ func (p *play) flaws(c *command) (flaws []string) {
 func (p *play) compare(c *command, place string, values []string) (flaws []string) {
 	for _, item := range p.items {
 		got := valuesOf(item, values)
-		successes := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
-		var want []string
-		if len(successes) > 0 {
-			want = successes[len(successes)-1].result
-		}
+		want := p.latestSuccess(c, item)
 		switch {
 		case want == nil && !p.damaged[item] && !p.statesFailure(c, item):
 			flaws = append(flaws, item+" has never succeeded")
-		case len(got) == 1 && slices.Equal(got, p.latestOfNewestJob(successes)):
-		case len(want) > 1 && p.isAnnouncedSecondPass(item, got, successes):
-		case len(want) > 1:
-			flaws = append(flaws, fmt.Sprintf("%s was processed twice, without a request, a warning or a copy: %s has %v", item, place, got))
 		case !slices.Equal(got, want):
 			flaws = append(flaws, fmt.Sprintf("%s has %v, want %v", place, got, want))
 		}
@@ -164,43 +162,86 @@ func (p *play) compare(c *command, place string, values []string) (flaws []strin
 	return flaws
 }
 
-// latestOfNewestJob returns the result of an item's latest success in the newest job that has one. Only --sync has several jobs,
-// and it follows the one that last had the item (docs/reference/sync.md), so that a retry of an old job cannot undo newer work.
-func (p *play) latestOfNewestJob(successes []attempt) []string {
-	for _, job := range p.listJobs() {
-		for _, a := range slices.Backward(successes) {
-			if a.job == job.ID {
-				return a.result
-			}
-		}
+// latestSuccess returns the result that a command owes for an item: the latest one of the job that it names, or else the latest one of all.
+func (p *play) latestSuccess(c *command, item string) []string {
+	successes := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
+	if ofJob := filter(successes, func(a attempt) bool { return strings.Contains(c.line, string(a.job)) }); len(ofJob) > 0 {
+		successes = ofJob
 	}
-	return nil
+	if len(successes) == 0 {
+		return nil
+	}
+	return successes[len(successes)-1].result
 }
 
-// isAnnouncedSecondPass reports whether a file is as docs/guides/sync.md promises after a second pass in place.
-// The user has asked for the pass and was warned. The file has the new result, and its earlier content is kept; or --sync has left it.
-func (p *play) isAnnouncedSecondPass(item string, got []string, successes []attempt) bool {
-	warns := func(c *command) bool { return strings.Contains(c.stderr(), "second pass in place") }
-	if !p.repeated[item] || !slices.ContainsFunc(p.commands, warns) {
-		return false
+// missingFolders names the empty subfolders that the result folders lack.
+func (p *play) missingFolders() (flaws []string) {
+	if !p.kind.folders {
+		return nil
 	}
-	latest := successes[len(successes)-1].result
-	input := latest[:len(latest)-1]
-	if slices.Equal(got, latest) {
-		return p.hasCopy(input)
+	for _, value := range p.inFolder() {
+		item, _, _ := strings.Cut(value, "@")
+		if _, err := os.Stat(p.path("out/" + item + "/empty")); err != nil {
+			flaws = append(flaws, err.Error())
+		}
 	}
-	return p.kind.isSync() && slices.Equal(got, input)
+	return flaws
 }
 
-// hasCopy reports whether a file in .lanjobs-replaced has exactly these values.
-func (p *play) hasCopy(values []string) (found bool) {
-	p.home.Check(filepath.WalkDir(p.path("."), func(path string, _ fs.DirEntry, err error) error {
-		if strings.Contains(path, ".lanjobs-replaced") && slices.Equal(valuePattern.FindAllString(readText(path), -1), values) {
-			found = true
+// eachFile calls visit for each file in the user's folder and in .lanjobs-replaced. It leaves out the records and drafts of lanjobs.
+func (p *play) eachFile(visit func(name, content string)) {
+	p.home.Check(fs.WalkDir(os.DirFS(p.path(".")), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil { // a waiting command may have moved a folder
+			return nil
 		}
-		return err
+		isInternal := strings.HasPrefix(entry.Name(), ".lanjobs-") && entry.Name() != replaced.DirName
+		switch {
+		case isInternal && entry.IsDir():
+			return fs.SkipDir
+		case !isInternal && !entry.IsDir():
+			visit(name, readText(p.path(name)))
+		}
+		return nil
 	}))
-	return found
+}
+
+// lookAtFolder records the contents of the user's files for law 4, and checks law 5.
+func (p *play) lookAtFolder() {
+	p.eachFile(func(name, content string) {
+		isWrittenByTask := p.kind.shared && strings.HasPrefix(name, "out/") // the user's own program overwrites it
+		if content != "" && !isWrittenByTask && !strings.Contains(name, replaced.DirName) {
+			p.contents[content] = name
+		}
+	})
+	if p.kind.inPlace {
+		p.judgePasses()
+	}
+}
+
+// judgeLosses checks law 4.
+func (p *play) judgeLosses() {
+	isThere := map[string]bool{}
+	p.eachFile(func(_, content string) { isThere[content] = true })
+	for content, name := range p.contents {
+		if !isThere[content] {
+			p.T.Errorf("law 4: %s had the content %q, which is now neither in the folder nor in %s", name, content, replaced.DirName)
+		}
+	}
+}
+
+// judgePasses checks law 5. Each pass in place appends one value to its file.
+func (p *play) judgePasses() {
+	consents := filter(p.commands, func(c *command) bool { return strings.Contains(c.line, secondPass) })
+	values := p.inFolder()
+	for _, item := range p.items {
+		allowed := 1
+		if p.repeated[item] {
+			allowed += len(consents)
+		}
+		if got := valuesOf(item, values); len(got) > allowed {
+			p.T.Fatalf("law 5: the file of %s has the passes %v, want at most %d", item, got, allowed)
+		}
+	}
 }
 
 // inFolder returns the values in the user's files.

@@ -50,6 +50,7 @@ type play struct {
 	waiter   *command   // the command that waits for the job
 	hasEnded bool       // the job has ended once
 	timeout  time.Duration
+	contents map[string]string // each content that the folder has had, and the name of a file that had it
 
 	// What the user has done to each item.
 	touched  map[string]bool // it may run more than once
@@ -58,7 +59,7 @@ type play struct {
 }
 
 func newPlay(ctx context.Context, t *testing.T, program string, c cell) *play {
-	p := &play{Lab: harness.NewLabFor(t, program), cell: c, ctx: ctx, timeout: time.Hour,
+	p := &play{Lab: harness.NewLabFor(t, program), cell: c, ctx: ctx, timeout: time.Hour, contents: map[string]string{},
 		orders: map[string]order{}, touched: map[string]bool{}, repeated: map[string]bool{}, damaged: map[string]bool{}}
 	t.Cleanup(p.logCommands)
 	tasks := 6 + 3*len(c.actions) // an action lets up to three tasks finish
@@ -108,7 +109,14 @@ func (p *play) path(name string) string { return filepath.Join(p.Dir, "folder", 
 func (p *play) writeFiles() {
 	p.home.Check(os.MkdirAll(p.path("in"), 0o755), os.Mkdir(p.ordersDir(), 0o755))
 	for _, item := range p.items {
-		p.save("in/"+item+".txt", "source of "+item+"\n")
+		if p.kind.folders {
+			p.home.Check(os.MkdirAll(p.path("in/"+item+"/empty"), 0o755))
+			p.save("in/"+item+"/.source", "source of "+item+"\n")
+			p.backdate("in/" + item + "/empty")
+			p.backdate("in/" + item)
+		} else {
+			p.save("in/"+item+".txt", "source of "+item+"\n")
+		}
 		p.Write(filepath.Join(p.ordersDir(), item), string(block))
 	}
 	list := strings.Join(p.items, "\n") + "\n"
@@ -124,10 +132,17 @@ func (p *play) saveScript(firstLine string) {
 	p.save("task.sh", fmt.Sprintf("%s\nLEDGER=%s\nORDERS=%s\n%s%s", firstLine, p.Ledger.Path, p.ordersDir(), harness.Say, taskScript))
 }
 
-// save writes a file of the user. It gets an old date, or --sync would wait for it as for a file that is still being written.
+// save writes a file of the user, who thereby gives up its earlier content.
 func (p *play) save(name, text string) {
-	old := time.Now().Add(-time.Hour)
+	delete(p.contents, readText(p.path(name)))
 	p.Write(p.path(name), text)
+	p.contents[text] = name
+	p.backdate(name)
+}
+
+// backdate gives a file an old date, or --sync would wait for it as for a file that is still being written.
+func (p *play) backdate(name string) {
+	old := time.Now().Add(-time.Hour)
 	p.home.Check(os.Chtimes(p.path(name), old, old))
 }
 
@@ -192,6 +207,7 @@ func (p *play) start(line string) *command {
 func (p *play) finish(c *command) *command {
 	p.T.Helper()
 	p.await("this command ends: lanjobs "+c.line, c.hasEnded)
+	p.lookAtFolder()
 	return c
 }
 
