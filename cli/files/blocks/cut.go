@@ -13,17 +13,18 @@ import (
 // ErrTooMany means that the input has more blocks than a job may have files.
 var ErrTooMany = errors.New("too many blocks")
 
-// Cut saves r as at least one block. Each has as many whole lines as fit into size bytes, or else one longer line.
+// Cut splits r into block files in the spool, and returns at least one. A block has as many whole lines as fit into size bytes, or else a
+// single longer line.
 func (s *Spool) Cut(r io.Reader, size int64) ([]task.File, error) {
 	c := &cutter{spool: s}
 	defer func() { _ = c.file.Close() }()
-	if err := c.begin(); err != nil {
+	if err := c.createBlock(); err != nil {
 		return nil, err
 	}
 	buf := make([]byte, 256<<10)
 	for {
 		n, readErr := r.Read(buf)
-		if err := errors.Join(s.take(int64(n)), c.add(buf[:n], size)); err != nil {
+		if err := errors.Join(s.reserve(int64(n)), c.write(buf[:n], size)); err != nil {
 			return nil, err
 		}
 		if readErr == io.EOF {
@@ -33,7 +34,7 @@ func (s *Spool) Cut(r io.Reader, size int64) ([]task.File, error) {
 		}
 	}
 	if c.length > 0 || len(c.done) == 0 {
-		c.done = append(c.done, block(len(c.done), c.length))
+		c.done = append(c.done, blockFile(len(c.done), c.length))
 	}
 	if len(c.done) > task.MaxFiles {
 		return nil, ErrTooMany
@@ -41,29 +42,32 @@ func (s *Spool) Cut(r io.Reader, size int64) ([]task.File, error) {
 	return c.done, c.file.Close()
 }
 
-func block(number int, size int64) task.File {
+// blockFile returns the task.File for the block with a number.
+func blockFile(number int, size int64) task.File {
 	return task.File{Name: fmt.Sprintf("%s%05d", task.BlockPrefix, number), Mode: 0o444, Size: size}
 }
 
-// cutter writes one block after the other.
+// cutter streams data into consecutive block files.
 type cutter struct {
 	spool *Spool
 	done  []task.File
 
-	file   *os.File // the current block
-	length int64
-	whole  int64 // how many of its bytes are whole lines
+	file        *os.File // the current block
+	length      int64
+	lastLineEnd int64 // the offset after the last newline in the current block
 }
 
-func (c *cutter) begin() (err error) {
+// createBlock creates the file of the next block.
+func (c *cutter) createBlock() (err error) {
 	if len(c.done) > task.MaxFiles {
 		return ErrTooMany
 	}
-	c.file, err = os.Create(c.spool.Path(block(len(c.done), 0)))
+	c.file, err = os.Create(c.spool.Path(blockFile(len(c.done), 0)))
 	return err
 }
 
-func (c *cutter) add(data []byte, size int64) error {
+// write appends data to the current block, and starts a new block whenever the current one has size bytes and a whole line.
+func (c *cutter) write(data []byte, size int64) error {
 	for len(data) > 0 {
 		part := data
 		if room := size - c.length; room > 0 {
@@ -75,12 +79,12 @@ func (c *cutter) add(data []byte, size int64) error {
 			return err
 		}
 		if end := bytes.LastIndexByte(part, '\n'); end >= 0 {
-			c.whole = c.length + int64(end) + 1
+			c.lastLineEnd = c.length + int64(end) + 1
 		}
 		c.length += int64(len(part))
 		data = data[len(part):]
-		if c.length >= size && c.whole > 0 {
-			if err := c.next(); err != nil {
+		if c.length >= size && c.lastLineEnd > 0 {
+			if err := c.rotate(); err != nil {
 				return err
 			}
 		}
@@ -88,14 +92,14 @@ func (c *cutter) add(data []byte, size int64) error {
 	return nil
 }
 
-// next ends the current block after its last whole line, and moves the rest into a new one.
-func (c *cutter) next() error {
-	full, whole := c.file, c.whole
-	c.done = append(c.done, block(len(c.done), whole))
-	c.length, c.whole = c.length-whole, 0
-	err := c.begin()
+// rotate ends the current block after its last whole line, and moves the partial line into a new block.
+func (c *cutter) rotate() error {
+	full, lastLineEnd := c.file, c.lastLineEnd
+	c.done = append(c.done, blockFile(len(c.done), lastLineEnd))
+	c.length, c.lastLineEnd = c.length-lastLineEnd, 0
+	err := c.createBlock()
 	if err == nil {
-		_, err = io.Copy(c.file, io.NewSectionReader(full, whole, c.length))
+		_, err = io.Copy(c.file, io.NewSectionReader(full, lastLineEnd, c.length))
 	}
-	return errors.Join(err, full.Truncate(whole), full.Close())
+	return errors.Join(err, full.Truncate(lastLineEnd), full.Close())
 }

@@ -20,7 +20,7 @@ func newSpool(t *testing.T, parent string) *Spool {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Remove)
-	s.room = 1 << 20
+	s.capacity = 1 << 20
 	return s
 }
 
@@ -58,7 +58,7 @@ func TestEndlessOrBrokenInputIsRefused(t *testing.T) {
 		t.Error(err)
 	}
 	c := &cutter{spool: s, done: make([]task.File, task.MaxFiles)}
-	if err := errors.Join(c.begin(), c.add([]byte("a\n"), 1)); !errors.Is(err, ErrTooMany) {
+	if err := errors.Join(c.createBlock(), c.write([]byte("a\n"), 1)); !errors.Is(err, ErrTooMany) {
 		t.Error(err)
 	}
 }
@@ -66,7 +66,7 @@ func TestEndlessOrBrokenInputIsRefused(t *testing.T) {
 func TestOnlyAbandonedSpoolsAreRemoved(t *testing.T) {
 	parent := t.TempDir()
 	live, killed := newSpool(t, parent), &Spool{dir: filepath.Join(parent, dirPrefix+"1")}
-	first := block(0, 0)
+	first := blockFile(0, 0)
 	if err := errors.Join(os.Mkdir(killed.dir, 0o700), os.WriteFile(killed.Path(first), nil, 0o600), os.WriteFile(live.Path(first), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}

@@ -2,5 +2,5 @@ package blocks
 
 import "os"
 
-// isMine is true, because each user has a temporary folder of their own.
-func isMine(os.DirEntry) bool { return true }
+// isOwnedByUser is true, because each user has a temporary folder of their own.
+func isOwnedByUser(os.DirEntry) bool { return true }

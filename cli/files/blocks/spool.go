@@ -24,11 +24,11 @@ type Spool struct {
 	// Remove deletes the folder. It may be called more than once.
 	Remove func()
 
-	dir         string
-	room, taken int64
+	dir            string
+	capacity, used int64
 }
 
-// Open makes a spool in the first parent folder that allows it.
+// Open creates a spool in the first of the parent folders where that works.
 func Open(parents ...string) (s *Spool, err error) {
 	for _, parent := range parents {
 		if s, err = open(parent); err == nil {
@@ -40,7 +40,7 @@ func Open(parents ...string) (s *Spool, err error) {
 
 func open(parent string) (*Spool, error) {
 	removeAbandoned(parent)
-	room, err := filestore.RoomIn(parent)
+	capacity, err := filestore.RoomIn(parent)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", parent, err)
 	}
@@ -57,18 +57,19 @@ func open(parent string) (*Spool, error) {
 		unlock()
 		_ = fileop.RemoveAll(dir) // the next command tries again
 	}
-	return &Spool{Remove: sync.OnceFunc(remove), dir: dir, room: max(room, 0)}, nil
+	return &Spool{Remove: sync.OnceFunc(remove), dir: dir, capacity: max(capacity, 0)}, nil
 }
 
-// removeAbandoned deletes the spools of commands that were killed. One without a block may not be locked yet.
+// removeAbandoned deletes the unlocked spools in parent, which killed commands have left. It skips a spool without a block, whose owner may
+// not have locked it yet.
 func removeAbandoned(parent string) {
 	entries, _ := os.ReadDir(parent) // open reports a bad folder
 	for _, e := range entries {
 		s := Spool{dir: filepath.Join(parent, e.Name())}
-		if !strings.HasPrefix(e.Name(), dirPrefix) || !e.IsDir() || !isMine(e) {
+		if !strings.HasPrefix(e.Name(), dirPrefix) || !e.IsDir() || !isOwnedByUser(e) {
 			continue
 		}
-		if _, err := os.Stat(s.Path(block(0, 0))); err != nil {
+		if _, err := os.Stat(s.Path(blockFile(0, 0))); err != nil {
 			continue
 		}
 		if unlock, free, _ := system.LockFile(filepath.Join(s.dir, lockName)); free {
@@ -78,14 +79,14 @@ func removeAbandoned(parent string) {
 	}
 }
 
-// Path returns where a block is.
+// Path returns the path of a block's file.
 func (s *Spool) Path(f task.File) string { return filepath.Join(s.dir, f.Name) }
 
-// take counts bytes against the free space, so that an endless input never fills the disk.
-func (s *Spool) take(bytes int64) error {
-	s.taken += bytes
-	if s.taken > s.room {
-		return fmt.Errorf("it is larger than the %s that are free in %s", task.Bytes(s.room), filepath.Dir(s.dir))
+// reserve counts bytes against the disk's free space, and fails when that is used up, so that an endless input never fills the disk.
+func (s *Spool) reserve(bytes int64) error {
+	s.used += bytes
+	if s.used > s.capacity {
+		return fmt.Errorf("it is larger than the %s that are free in %s", task.Bytes(s.capacity), filepath.Dir(s.dir))
 	}
 	return nil
 }

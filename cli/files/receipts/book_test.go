@@ -34,7 +34,7 @@ func TestBookLevelsOffAndKeepsTheLatestReceipts(t *testing.T) {
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "*"))
 	text, err := os.ReadFile(files[0])
-	if err != nil || len(files) != 1 || len(text) > smallBook {
+	if err != nil || len(files) != 1 || len(text) > minCompactBytes {
 		t.Fatalf("%q have %d bytes: %v", files, len(text), err)
 	}
 	if err := os.WriteFile(files[0], append(text, `{"path":"cut`...), 0o600); err != nil {

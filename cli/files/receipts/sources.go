@@ -12,15 +12,15 @@ import (
 type Sources struct {
 	Count int    `json:"count"`
 	Bytes int64  `json:"bytes"`
-	Dates string `json:"dates,omitempty"` // a digest of their sizes and dates; "" if they may have been edited
-	Sums  string `json:"sums,omitempty"`  // a digest of their contents; "" if they were not read
+	Dates string `json:"dates,omitempty"` // a hash of their sizes and dates; "" if they may have been edited
+	Sums  string `json:"sums,omitempty"`  // a hash of their contents; "" if they were not read
 }
 
-// Outdated stands for files that had changed by the time of the delivery.
+// Outdated returns the fingerprint for sources that are missing, or had changed by the time of the delivery. It always compares as Changed.
 func Outdated() Sources { return Sources{Count: -1} }
 
-// readBytes is the size up to which reading the files takes hardly longer than looking at their dates.
-const readBytes = 1 << 20
+// maxHashedBytes is the total size up to which contents are hashed: reading that much takes hardly longer than a stat.
+const maxHashedBytes = 1 << 20
 
 // SourcesAt returns the fingerprint of some files as they are now.
 func SourcesAt(ctx context.Context, paths []string) Sources {
@@ -38,25 +38,26 @@ func SourcesAt(ctx context.Context, paths []string) Sources {
 		s.Bytes += stamp.Size
 		dates = append(dates, fmt.Sprint(stamp.Size, stamp.Modified))
 	}
-	s.Dates = digestOf(dates)
-	if s.Bytes > readBytes {
+	s.Dates = hashUnordered(dates)
+	if s.Bytes > maxHashedBytes {
 		return s
 	}
 	for _, path := range paths {
 		sums = append(sums, string(syncer.SumOf(ctx, path)))
 	}
 	if !slices.Contains(sums, "") {
-		s.Sums = digestOf(sums)
+		s.Sums = hashUnordered(sums)
 	}
 	return s
 }
 
-func digestOf(texts []string) string {
+// hashUnordered returns a hash of texts that ignores their order. It sorts texts in place.
+func hashUnordered(texts []string) string {
 	slices.Sort(texts)
 	return syncer.Digest(fmt.Sprintf("%q", texts))
 }
 
-// SizesOnly returns the fingerprint for files that may have been edited.
+// SizesOnly returns s without its mtimes and checksums, for files that may have been edited. They then never compare as Unchanged.
 func (s Sources) SizesOnly() Sources { return Sources{Count: s.Count, Bytes: s.Bytes} }
 
 // Change says whether files still have the content that a job got.
@@ -69,7 +70,7 @@ const (
 	Changed
 )
 
-// ChangeSince compares some files with those from which a result was made.
+// ChangeSince compares the current fingerprint s with the earlier fingerprint then. Checksums decide if both have them, or else mtimes.
 func (s Sources) ChangeSince(then Sources) Change {
 	switch {
 	case s.Count < 0, then.Count < 0:

@@ -18,40 +18,41 @@ import (
 )
 
 const (
-	// smallFile is the size up to which a file is uploaded in an archive with others. It bounds an archive to 16 MiB.
-	smallFile = 64 << 10
-	// fewFiles is the number of small files up to which each gets a request of its own.
-	fewFiles = 2 * parallelTransfers
+	// smallFileBytes is the size up to which a file is uploaded in an archive with others. It bounds an archive to 16 MiB.
+	smallFileBytes = 64 << 10
+	// maxSingleUploads is the number of small files up to which each gets a request of its own.
+	maxSingleUploads = 2 * parallelTransfers
 )
 
-// putSmall uploads the small ones among the missing files in archives, and reports whether it has tried to. It ignores errors: what
-// is still missing afterwards is uploaded file by file, which says what is wrong.
-func putSmall(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File, missing map[task.Sum]int64) bool {
+// uploadSmallFiles uploads the small files that the node lacks in tar archives, and reports whether there were enough to try. It ignores
+// errors: the caller uploads what is still missing file by file, which gives a precise error.
+func uploadSmallFiles(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File, missing map[task.Sum]int64) bool {
 	seen := map[task.Sum]bool{}
 	small := slices.DeleteFunc(slices.Clone(files), func(f task.File) bool {
 		_, lacks := missing[f.Sum]
-		again := seen[f.Sum]
+		isDuplicate := seen[f.Sum]
 		seen[f.Sum] = true
-		return !lacks || again || f.Size > smallFile || f.IsFolder()
+		return !lacks || isDuplicate || f.Size > smallFileBytes || f.IsFolder()
 	})
-	if len(small) <= fewFiles {
+	if len(small) <= maxSingleUploads {
 		return false
 	}
-	uploads, each := errgroup.WithContext(ctx)
+	uploads, groupCtx := errgroup.WithContext(ctx)
 	uploads.SetLimit(parallelTransfers)
-	for some := range slices.Chunk(small, filestore.MaxGroup) {
+	for batch := range slices.Chunk(small, filestore.MaxGroup) {
 		uploads.Go(func() error {
-			if each.Err() != nil {
+			if groupCtx.Err() != nil {
 				return nil
 			}
-			return putArchive(ctx, c, spec, some) // not cancelled by another's failure, or the node could still be writing its files afterwards
+			return uploadArchive(ctx, c, spec, batch) // not cancelled by another's failure, or the node could still be writing its files afterwards
 		})
 	}
 	_ = uploads.Wait()
 	return true
 }
 
-func putArchive(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File) error {
+// uploadArchive uploads files in one request, as a tar archive whose entries are named by checksum.
+func uploadArchive(ctx context.Context, c *command.Call, spec *task.Spec, files []task.File) error {
 	const perEntry = 1024 // the header and the padding
 	body := bytes.NewBuffer(make([]byte, 0, int(task.TotalSize(files))+(len(files)+1)*perEntry))
 	archive := tar.NewWriter(body)

@@ -69,7 +69,7 @@ func TestSmallFilesGoOneByOneIfTheirArchiveIsRefused(t *testing.T) {
 	for i := range small + 1 {
 		content := fmt.Appendf(nil, "text %d", i)
 		if i == small {
-			content = make([]byte, smallFile+1)
+			content = make([]byte, smallFileBytes+1)
 		}
 		if err := os.WriteFile(filepath.Join(spec.Dir, fmt.Sprint(i)), content, 0o600); err != nil {
 			t.Fatal(err)

@@ -23,7 +23,8 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// This file fetches checkpoints. Each replaces its folder whole: beside the journal of an earlier checkpoint, a database would be damaged.
+// This file fetches checkpoints. A checkpoint replaces its whole folder: a database would be corrupt beside the journal of an earlier
+// checkpoint.
 
 // CheckpointDir is the folder below Results.Into that gets checkpoints, as CheckpointDir/STAGE/N/NAME.
 const CheckpointDir = "checkpoint"
@@ -54,12 +55,12 @@ func (r *Results) FetchCheckpoint(ctx context.Context, stage string, shard int) 
 		}
 	}
 	draft := path.Join(path.Dir(folder), ".lanjobs-"+rand.Text()+".part")
-	defer removeDraft(root, draft)
+	defer removeTemp(root, draft)
 	request := apitype.DownloadCheckpoint.At(r.Job, stage, shard)
-	files, err := r.unpack(ctx, request.Request, root, draft)
+	files, err := r.downloadArchive(ctx, request.Request, root, draft)
 	if err != nil && r.Call.API.Retryable(err) { // a node also breaks off if its copy is damaged
-		removeDraft(root, draft)
-		files, err = r.unpack(ctx, request.Set("check", "1").Request, root, draft)
+		removeTemp(root, draft)
+		files, err = r.downloadArchive(ctx, request.Set("check", "1").Request, root, draft)
 	}
 	if err == nil {
 		err = r.clearFolder(ctx, root, folder, files)
@@ -73,8 +74,8 @@ func (r *Results) FetchCheckpoint(ctx context.Context, stage string, shard int) 
 	return files, nil
 }
 
-// unpack downloads an archive into a new folder.
-func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.Root, folder string) (files []task.File, err error) {
+// downloadArchive downloads a tar archive, extracts it into a new folder below root, and returns the extracted files.
+func (r *Results) downloadArchive(ctx context.Context, request apitype.Request, root *os.Root, folder string) (files []task.File, err error) {
 	resp, err := r.Call.API.Open(ctx, request)
 	if err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.
 			return files, nil
 		}
 		if err != nil {
-			return nil, brokenUnlessOnDisk(err)
+			return nil, classifyCopyError(err)
 		}
 		f := task.File{Name: path.Clean(entry.Name), Mode: uint32(entry.Mode), Size: entry.Size, Modified: task.DateOf(entry.ModTime)}
 		err = names.Storable(r.Call.Machine.GOOS, f.Name)
@@ -100,7 +101,7 @@ func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.
 		case entry.Typeflag == tar.TypeDir:
 			err = root.MkdirAll(path.Join(folder, f.Name), 0o777)
 		default:
-			f.Sum, err = unpackFile(ctx, root, path.Join(folder, f.Name), f, archive)
+			f.Sum, err = extractFile(ctx, root, path.Join(folder, f.Name), f, archive)
 			files = append(files, f)
 		}
 		if err != nil {
@@ -109,29 +110,30 @@ func (r *Results) unpack(ctx context.Context, request apitype.Request, root *os.
 	}
 }
 
-func unpackFile(ctx context.Context, root *os.Root, name string, f task.File, content io.Reader) (task.Sum, error) {
+// extractFile writes content to a new file with the mode and mtime of f, and returns its checksum.
+func extractFile(ctx context.Context, root *os.Root, name string, f task.File, content io.Reader) (task.Sum, error) {
 	if err := root.MkdirAll(path.Dir(name), 0o777); err != nil {
 		return "", err
 	}
-	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, modeOf(f))
+	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, createMode(f))
 	if err != nil {
 		return "", err
 	}
 	sum, _, err := filestore.Measure(ctx, io.TeeReader(content, file))
 	if err := errors.Join(err, fsync.Contents(file), file.Close()); err != nil {
-		return "", brokenUnlessOnDisk(err)
+		return "", classifyCopyError(err)
 	}
 	_ = root.Chtimes(name, time.Time{}, f.Date()) // some network shares do not allow it
 	return sum, nil
 }
 
-// clearFolder removes the folder of an earlier checkpoint. It keeps each file, unless the new checkpoint has the same one.
-func (r *Results) clearFolder(ctx context.Context, root *os.Root, folder string, successors []task.File) error {
+// clearFolder removes the folder of an earlier checkpoint. Each old file is backed up, unless newFiles has the same name and content.
+func (r *Results) clearFolder(ctx context.Context, root *os.Root, folder string, newFiles []task.File) error {
 	sums := map[string]task.Sum{}
-	for _, f := range successors {
+	for _, f := range newFiles {
 		sums[path.Join(folder, f.Name)] = f.Sum
 	}
-	comesAgain := func(old replaced.Version) bool { return sums[old.Name] == old.Sum }
+	isInNewCheckpoint := func(old replaced.Version) bool { return sums[old.Name] == old.Sum }
 	var entries []string
 	err := fs.WalkDir(root.FS(), folder, func(name string, _ fs.DirEntry, err error) error {
 		entries = append(entries, name)
@@ -144,11 +146,11 @@ func (r *Results) clearFolder(ctx context.Context, root *os.Root, folder string,
 		return err
 	}
 	for _, name := range slices.Backward(entries) { // a folder is empty when its turn comes
-		kept, err := r.replace(r.Into, replaced.Replacement{Root: root, Name: name, IsDisposable: comesAgain})
+		kept, err := r.replace(r.Into, replaced.Replacement{Root: root, Name: name, IsDisposable: isInNewCheckpoint})
 		if err != nil {
 			return err
 		}
-		r.sayKept(name, kept)
+		r.printBackup(name, kept)
 	}
 	return nil
 }

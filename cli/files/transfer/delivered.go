@@ -18,17 +18,17 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// confirmEvery is how often the cluster hears of deliveries while a long list is copied.
-const confirmEvery = time.Second
+// confirmInterval is how often deliveries are confirmed to the cluster during a long download.
+const confirmInterval = time.Second
 
-// deliveries holds the copied results that are not confirmed yet.
-type deliveries struct {
+// deliveryQueue holds the delivered files that are not yet confirmed to the cluster. It is safe for concurrent use.
+type deliveryQueue struct {
 	mu       sync.Mutex
 	byFolder map[string][]apitype.ResultView
 	next     time.Duration // by Clock.Awake
 }
 
-func (d *deliveries) add(folder string, results ...apitype.ResultView) {
+func (d *deliveryQueue) add(folder string, results ...apitype.ResultView) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.byFolder == nil {
@@ -37,47 +37,48 @@ func (d *deliveries) add(folder string, results ...apitype.ResultView) {
 	d.byFolder[folder] = append(d.byFolder[folder], results...)
 }
 
-// due reports true once in each confirmEvery.
-func (d *deliveries) due(now time.Duration) bool {
+// isFlushDue is a rate limiter: it returns true at most once per confirmInterval.
+func (d *deliveryQueue) isFlushDue(now time.Duration) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if now < d.next {
 		return false
 	}
-	d.next = now + confirmEvery
+	d.next = now + confirmInterval
 	return true
 }
 
-func (d *deliveries) take() (all map[string][]apitype.ResultView) {
+// drain empties the queue, and returns its files by destination folder.
+func (d *deliveryQueue) drain() (all map[string][]apitype.ResultView) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all, d.byFolder = d.byFolder, nil
 	return all
 }
 
-// deliver puts a file into a folder, and reports whether it is new there. It notes the file, and confirms the noted files when that is due.
+// deliver downloads a file into a folder, adds its receipt and queues its confirmation. fresh is false if the file was already there.
 func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
-	markAside := r.prepareMark(v, into)
+	markAside := r.prepareFolderMark(v, into)
 	fresh, err = r.write(ctx, v, into)
 	markAside()
 	if err != nil {
 		return fresh, err
 	}
-	r.noteDelivered(ctx, v, into)
+	r.addReceipt(ctx, v, into)
 	r.unconfirmed.add(into, v)
-	if r.unconfirmed.due(r.Call.Clock.Awake()) {
-		r.confirm(ctx)
+	if r.unconfirmed.isFlushDue(r.Call.Clock.Awake()) {
+		r.confirmDeliveries(ctx)
 	}
 	return fresh, nil
 }
 
-// prepareMark is called before a file is written. If that will create a folder such as failed, the returned function marks it, so that
-// patterns with ** skip it. A folder that exists may have files of the user's.
-func (r *Results) prepareMark(v apitype.ResultView, into string) (mark func()) {
+// prepareFolderMark is called before a write that may create a folder such as failed/. The returned function, called after the write, adds
+// glob.FetchedMark so that ** patterns skip the folder. An existing folder gets no mark, because it may hold the user's files.
+func (r *Results) prepareFolderMark(v apitype.ResultView, into string) (mark func()) {
 	if r.Aside == "" {
 		return func() {}
 	}
-	folder := filepath.Join(into, string(r.folderOf(v)))
+	folder := filepath.Join(into, string(r.asideFolder(v)))
 	_, err := os.Lstat(folder)
 	return func() {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -86,35 +87,36 @@ func (r *Results) prepareMark(v apitype.ResultView, into string) (mark func()) {
 	}
 }
 
-// confirm makes the copied results survive a power cut, and tells the cluster which it may delete when it needs their space. If telling
-// fails, the next call tries again. The cluster refuses a viewer, and then just keeps the files.
-func (r *Results) confirm(ctx context.Context) {
+// confirmDeliveries saves the receipts, fsyncs the folders of the queued files, and tells the cluster that it may evict its copies. A
+// failed request is queued again, unless the cluster has refused it, as it does for a viewer.
+func (r *Results) confirmDeliveries(ctx context.Context) {
 	r.History.save()
-	for folder, all := range r.unconfirmed.take() {
-		if r.syncNames(folder, all) != nil || r.Aside != "" {
+	for folder, all := range r.unconfirmed.drain() {
+		if r.fsyncFolders(folder, all) != nil || r.Aside != "" {
 			continue
 		}
-		news := slices.DeleteFunc(all, func(v apitype.ResultView) bool { return v.DeliveredTo != "" })
-		for some := range slices.Chunk(news, task.MaxDelivered) {
-			body := apitype.DeliveredBody{To: placeOf(folder), Results: task.Map(some, refOf)}
+		unreported := slices.DeleteFunc(all, func(v apitype.ResultView) bool { return v.DeliveredTo != "" })
+		for batch := range slices.Chunk(unreported, task.MaxDelivered) {
+			body := apitype.DeliveredBody{To: folderWithHost(folder), Results: task.Map(batch, resultRef)}
 			_, err := r.Call.API.Try(ctx, apitype.MarkDelivered.At(r.Job).With(body))
 			if err != nil && !isRefusal(err) {
-				r.unconfirmed.add(folder, some...)
+				r.unconfirmed.add(folder, batch...)
 			}
 		}
 	}
 }
 
-func refOf(v apitype.ResultView) task.ResultRef {
+func resultRef(v apitype.ResultView) task.ResultRef {
 	return task.ResultRef{Stage: v.Stage, Shard: v.Shard, Name: v.Name, Sum: v.Sum}
 }
 
+// isRefusal reports whether the node has rejected a request, so that a retry would not help.
 func isRefusal(err error) bool {
 	return slices.ContainsFunc([]error{task.ErrNotFound, task.ErrNotAllowed, task.ErrInvalid, task.ErrConflict}, func(kind error) bool { return errors.Is(err, kind) })
 }
 
-// syncNames makes the names of results survive a power cut, with those of their folders. write has synced the contents.
-func (r *Results) syncNames(into string, results []apitype.ResultView) error {
+// fsyncFolders fsyncs all folders on the paths of results, so that their names survive a power cut. write has synced the contents.
+func (r *Results) fsyncFolders(into string, results []apitype.ResultView) error {
 	dirs := map[string]bool{filepath.Dir(into): true}
 	for _, v := range results {
 		for dir := filepath.Dir(filepath.Join(into, r.NameOf(v))); !dirs[dir]; dir = filepath.Dir(dir) {
@@ -124,8 +126,8 @@ func (r *Results) syncNames(into string, results []apitype.ResultView) error {
 	return fsync.UserDir(slices.Collect(maps.Keys(dirs))...)
 }
 
-// placeOf names a folder of this machine for people on other machines.
-func placeOf(folder string) string {
+// folderWithHost returns "FOLDER on HOST", which tells users of other machines where the results went.
+func folderWithHost(folder string) string {
 	if host, err := os.Hostname(); err == nil {
 		folder += " on " + host
 	}

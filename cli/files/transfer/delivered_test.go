@@ -23,7 +23,7 @@ import (
 	"lanjobs/transport/apitest"
 )
 
-// stoppedClock makes all downloads end within one confirmEvery.
+// stoppedClock makes all downloads end within one confirmInterval.
 type stoppedClock struct{ task.Clock }
 
 func (stoppedClock) Awake() time.Duration { return 0 }
@@ -59,7 +59,7 @@ func TestMacFlushesOnceBeforeItConfirmsDownloads(t *testing.T) {
 	r := &Results{Job: "j1", Into: into, Call: &command.Call{Clock: clock, Machine: &client.Machine{GOOS: "darwin"},
 		Screen: &screen.Screen{Clock: clock, Stderr: io.Discard, Quiet: true, Getenv: os.Getenv}, Report: report.New(&screen.Screen{Clock: clock, Stderr: io.Discard, Quiet: true, Getenv: os.Getenv}),
 		API: &client.Client{Conn: transport.HandlerConn{Handler: api}, Clock: clock}}}
-	r.unconfirmed.due(0)
+	r.unconfirmed.isFlushDue(0)
 	err := r.copyNew(t.Context(), map[string]bool{})
 	if count := mac.Take(into); err != nil || confirmed != 299 || count.Flushes != 1 {
 		t.Errorf("%d confirmed results took %+v: %v", confirmed, count, err)

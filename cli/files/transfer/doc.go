@@ -1,11 +1,14 @@
-// Package transfer moves files between a person's folder and the cluster: it uploads the files of a job, and downloads its results. It knows
-// the cluster only by its API. Both directions continue where they were interrupted.
+// Package transfer uploads the input files of a job from the user's folder, and downloads its results. It knows the cluster only by its
+// API. Both directions resume after an interruption.
 //
-// All results and reports pass through write.go. policy.go decides whether they may replace a file, history.go says whose that file is, and
-// replace.go hands it to replaced.Replace, which keeps it. inplace.go recognises an input that the job itself has replaced. obsolete.go removes
-// the files that a result folder no longer has.
+// All results and reports pass through write.go. policy.go decides whether they may replace an existing file, history.go knows whether
+// lanjobs has delivered that file, and replace.go calls replaced.Replace, which keeps a backup. inplace.go recognises an input that the job
+// itself has replaced. obsolete.go removes the files that a result folder no longer has.
 //
-// Uploads always use the API, also on the same machine, and never a clone by the file system. So there is one path, with the rights of the
-// person. The command submit waits for the second copy instead of estimating its time: a person who closes the lid after a wrong estimate
-// loses the night.
+// To deliver a file is to download it and give it its final name. An input is any file that the job sends. The sources of a result are the
+// inputs that it is made from: the files of its item, and CommonSources. The manifest is the on-disk state of --sync (package syncer).
+//
+// Uploads always use the API, also on the same machine, and never a file system clone. So there is one code path, with the user's
+// permissions. The command submit waits for the second copy instead of estimating its time: a user who closes the lid after a wrong
+// estimate loses the night.
 package transfer

@@ -9,7 +9,7 @@ import (
 
 func TestResultsStayPrivateAndBecomeWritable(t *testing.T) {
 	for left, want := range map[uint32]fs.FileMode{0o644: 0o666, 0o444: 0o666, 0o755: 0o777, 0o600: 0o600, 0o400: 0o600, 0o640: 0o660, 0o700: 0o700, 0o711: 0o700, 0: 0o666} {
-		if got := modeOf(task.File{Mode: left}); got != want {
+		if got := createMode(task.File{Mode: left}); got != want {
 			t.Errorf("a result with mode %o is created with %o, want %o", left, got, want)
 		}
 	}

@@ -11,16 +11,17 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// makeEmptyFolders creates the empty folders of each task of which a file has been copied. One that fails does not stop the others.
+// makeEmptyFolders creates the empty result folders of each task that has had a file delivered. It continues after a failure, and returns
+// the first error.
 func (r *Results) makeEmptyFolders(list []apitype.ResultView) (first error) {
-	hasArrived := map[shardOf]bool{}
+	hasArrived := map[shardKey]bool{}
 	for _, v := range list {
-		if sum, _ := r.copied.Load(r.NameOf(v)); sum == v.Sum && v.IsResult() {
-			hasArrived[shardOf{v.Stage, v.Shard}] = true
+		if r.isCopied(v) && v.IsResult() {
+			hasArrived[shardKey{v.Stage, v.Shard}] = true
 		}
 	}
 	for _, v := range list {
-		if !hasArrived[shardOf{v.Stage, v.Shard}] {
+		if !hasArrived[shardKey{v.Stage, v.Shard}] {
 			continue
 		}
 		for _, inTask := range v.EmptyFolders {

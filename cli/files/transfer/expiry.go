@@ -13,14 +13,15 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
-// Expiry is --keep-replaced for a command without the record of --sync. The nil value lets no file expire.
+// Expiry implements --keep-replaced for a command without --sync. With a nil Expiry, no backup expires.
 //
-// The note of each file that the command keeps has its results, its line and its time. The same line lets the file expire after the time
-// that it has then, so a user can change that time. But a line may have another text each night, as with $(date). So any line with the same
-// results lets the file expire too, though never before the noted time. A file that was kept without the flag never expires.
+// Each backup is tagged with a hash of the job's result patterns, a hash of the invocation, and the retention period. The same invocation
+// applies its current period, so the user can change the period. But an invocation may differ each night, as with $(date). So any
+// invocation with the same result patterns also expires the backup, though never before the tagged period. A backup made without the flag
+// never expires.
 type Expiry struct {
-	after         time.Duration
-	results, line string // digests
+	after               time.Duration
+	results, invocation string // hashes
 }
 
 // NewExpiry returns the expiry for the files of a job, or nil if after is nil. spec is nil if the user may not see it.
@@ -29,7 +30,7 @@ func NewExpiry(c *command.Call, spec *task.Spec, after *time.Duration) *Expiry {
 		return nil
 	}
 	if spec == nil {
-		return &Expiry{after: *after, results: unknownJob, line: unknownJob}
+		return &Expiry{after: *after, results: unknownJob, invocation: unknownJob}
 	}
 	var patterns []string
 	for _, st := range spec.Stages {
@@ -37,16 +38,16 @@ func NewExpiry(c *command.Call, spec *task.Spec, after *time.Duration) *Expiry {
 	}
 	values := task.Map(spec.Params, func(p task.Param) string { return p.Value })
 	return &Expiry{
-		after:   *after,
-		results: syncer.Digest(fmt.Sprintf("%q", patterns)),
-		line:    syncer.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File(), values)),
+		after:      *after,
+		results:    syncer.Digest(fmt.Sprintf("%q", patterns)),
+		invocation: syncer.Digest(fmt.Sprintf("%q %q %q %q", c.Path, c.Input.Dir, origin.Of(spec).File(), values)),
 	}
 }
 
-// unknownJob stands for the results and the line of a job whose spec the user may not see.
+// unknownJob replaces both hashes if the user may not see the job's spec.
 const unknownJob = "unknown"
 
-// Spec returns the job, or nil if the user may not see it.
+// Spec returns the job's spec, or nil if the user may not see it.
 func (s *Sources) Spec() *task.Spec {
 	if s == nil {
 		return nil
@@ -54,34 +55,35 @@ func (s *Sources) Spec() *task.Spec {
 	return s.spec
 }
 
+// keepsNone reports whether the user has turned backups off with --keep-replaced 0.
 func (e *Expiry) keepsNone() bool { return e != nil && e.after == 0 }
 
-// ownerFormat is stored in the notes of package replaced. It has the results, the line, and the time in seconds.
+// ownerFormat is the on-disk format of a backup's tag: the hashes of the result patterns and the invocation, and the period in seconds.
 const ownerFormat = "timed-%s-%s-%d"
 
-// owner returns whose the files are that the command keeps. With a time of 0, it keeps a file only against the user's wish, so that one stays.
+// owner returns the tag for this command's backups. A backup that is made despite --keep-replaced 0 never expires.
 func (e *Expiry) owner() replaced.Owner {
 	if e == nil || e.after == 0 {
 		return replaced.User
 	}
-	return replaced.Owner(fmt.Sprintf(ownerFormat, e.results, e.line, e.after/time.Second))
+	return replaced.Owner(fmt.Sprintf(ownerFormat, e.results, e.invocation, e.after/time.Second))
 }
 
-// mayExpire reports whether the command may delete a file that is older than its time.
+// mayExpire reports whether the tag of a backup lets this command delete it once it is older than e.after.
 func (e *Expiry) mayExpire(file replaced.File) bool {
-	var results, line string
+	var results, invocation string
 	var seconds int64
-	_, err := fmt.Sscanf(dashesAsSpaces(string(file.Owner)), dashesAsSpaces(ownerFormat), &results, &line, &seconds)
+	_, err := fmt.Sscanf(dashesAsSpaces(string(file.Owner)), dashesAsSpaces(ownerFormat), &results, &invocation, &seconds)
 	if err != nil || results != e.results {
 		return false
 	}
-	isSameLine := line == e.line && line != unknownJob
-	return isSameLine || seconds <= int64(e.after/time.Second)
+	isSameInvocation := invocation == e.invocation && invocation != unknownJob
+	return isSameInvocation || seconds <= int64(e.after/time.Second)
 }
 
 func dashesAsSpaces(text string) string { return strings.ReplaceAll(text, "-", " ") }
 
-// Expire deletes the replaced files whose time is over, and says so. Call it before the work, whose results may need the space.
+// Expire deletes the expired backups in r.Into, and prints a note. Call it before the job runs, whose results may need the space.
 func (r *Results) Expire() {
 	if r.Expiry == nil {
 		return
@@ -91,8 +93,8 @@ func (r *Results) Expire() {
 	store.SayExpired(deleted, err, r.Call.Report.Note)
 }
 
-// WarnOfReplaced warns if the replaced files of a folder are large for its disk. Only a command that has just written there calls it, or a
-// line that looks for work each minute would send a mail each time.
+// WarnOfReplaced warns if the backups in dir are large for their disk. Call it only after a write to dir, or a schedule that polls each
+// minute would send a mail each time.
 func WarnOfReplaced(c *command.Call, kept task.ReplacedFiles, dir string) {
 	if !kept.IsLarge {
 		return
@@ -102,7 +104,7 @@ func WarnOfReplaced(c *command.Call, kept task.ReplacedFiles, dir string) {
 		replaced.Folder{Dir: dir}.Show(), replaced.Amount{Files: kept.Files, Bytes: kept.Bytes})
 }
 
-// CheckReplaced returns what the folder keeps. If the command has delivered a file, it also calls WarnOfReplaced.
+// CheckReplaced returns the number and size of the backups in r.Into. If the command has delivered a file, it also calls WarnOfReplaced.
 func (r *Results) CheckReplaced() task.ReplacedFiles {
 	kept := replaced.Folder{Dir: r.Into}.Measure()
 	if len(r.Done) > 0 {

@@ -24,14 +24,14 @@ func TestCommandExpiresOnlyWhatWasKeptWithATime(t *testing.T) {
 	h := newHome(t)
 	clock := &calendar{Clock: h.call.Clock, now: time.Date(2026, 3, 4, 12, 0, 0, 0, time.Local)}
 	h.call.Clock = clock
-	replace := func(text, line string, keepFor *time.Duration) {
+	replace := func(text, invocation string, keepFor *time.Duration) {
 		h.put("out", text)
-		h.must(h.run(job{writes: "new", force: true, source: line, keepFor: keepFor}))
+		h.must(h.run(job{writes: "new", force: true, source: invocation, keepFor: keepFor}))
 	}
-	runAfter := func(pause time.Duration, line string, keepFor *time.Duration, want ...string) {
+	runAfter := func(pause time.Duration, invocation string, keepFor *time.Duration, want ...string) {
 		t.Helper()
 		clock.now = clock.now.Add(pause)
-		h.must(h.run(job{writes: "new", force: true, source: line, keepFor: keepFor}))
+		h.must(h.run(job{writes: "new", force: true, source: invocation, keepFor: keepFor}))
 		if got := h.kept(); !slices.Equal(got, want) {
 			t.Fatalf("%q are kept, want %q", got, want)
 		}
@@ -48,7 +48,7 @@ func TestCommandExpiresOnlyWhatWasKeptWithATime(t *testing.T) {
 	runAfter(999*day, "nightly", new(time.Duration(0)), "for ever")
 }
 
-func TestCommandExpiresNoFileOfALineWithOtherResults(t *testing.T) {
+func TestCommandExpiresNoFileOfAnInvocationWithOtherResults(t *testing.T) {
 	h := newHome(t)
 	expiryOf := func(results string) *Expiry {
 		return NewExpiry(h.call, &task.Spec{Stages: []task.StageSpec{{Results: []string{results}}}}, new(day))

@@ -17,16 +17,17 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file sends the items that are folders. Each is uploaded as one archive.
+// This file uploads the items that are folders, each as one archive.
 
-// readFolder lists the folder of an item, which lies at dir. It leaves out the results of the first stage that has the item.
-func readFolder(spec *task.Spec, f task.File, dir string) (*folderitem.Tree, error) {
+// scanFolderItem is scanFolderForStage for the first stage that has the item f.
+func scanFolderItem(spec *task.Spec, f task.File, dir string) (*folderitem.Tree, error) {
 	isItem := func(item task.File) bool { return item.Name == f.Name && item.Sum == f.Sum }
 	stage := slices.IndexFunc(spec.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.ItemFiles, isItem) })
-	return readFolderOf(&spec.Stages[stage], f.Name, dir)
+	return scanFolderForStage(&spec.Stages[stage], f.Name, dir)
 }
 
-func readFolderOf(st *task.StageSpec, item, dir string) (*folderitem.Tree, error) {
+// scanFolderForStage lists the tree of a folder item, which is at dir. It leaves out the files that match the stage's results.
+func scanFolderForStage(st *task.StageSpec, item, dir string) (*folderitem.Tree, error) {
 	results, err := folderitem.ResultsIn(st, item)
 	if err != nil {
 		return nil, err
@@ -34,20 +35,20 @@ func readFolderOf(st *task.StageSpec, item, dir string) (*folderitem.Tree, error
 	return folderitem.ReadPath(dir, results)
 }
 
-// measureFolders gives each folder item the size and checksum of its archive, and the date of its stamp. It says what the archives lack,
-// and returns their number.
+// measureFolders sets the archive size, checksum and mtime of each folder item in spec, and returns the number of such items. It prints
+// what the archives leave out.
 func measureFolders(ctx context.Context, c *command.Call, spec *task.Spec) (count int, err error) {
-	var gaps folderGaps
+	var omissions folderOmissions
 	for _, st := range spec.Stages {
 		for i := range st.ItemFiles {
 			f := &st.ItemFiles[i]
 			if !folderitem.IsArchive(*f) {
 				continue
 			}
-			if f.Size >= largeFile {
-				c.Report.Progress("lanjobs: reading %s …", describe([]task.File{*f}))
+			if f.Size >= largeFileBytes {
+				c.Report.Progress("lanjobs: reading %s …", describeFiles([]task.File{*f}))
 			}
-			tree, err := readFolderOf(&st, f.Name, PathOf(spec, f.Name))
+			tree, err := scanFolderForStage(&st, f.Name, PathOf(spec, f.Name))
 			if err == nil {
 				f.Sum, err = tree.Pack(ctx, io.Discard)
 			}
@@ -56,14 +57,15 @@ func measureFolders(ctx context.Context, c *command.Call, spec *task.Spec) (coun
 			}
 			f.Size = tree.ArchiveSize()
 			_, f.Modified = tree.Stamp()
-			gaps.add(f.Name, tree)
+			omissions.add(f.Name, tree)
 			count++
 		}
 	}
-	gaps.say(c)
+	omissions.print(c)
 	return count, nil
 }
 
+// folderError turns an error from reading a folder item into the error that the user sees.
 func folderError(f task.File, err error) error {
 	if errors.Is(err, folderitem.ErrChanged) {
 		return changedWhileRead(f)
@@ -71,10 +73,10 @@ func folderError(f task.File, err error) error {
 	return task.NewProblem(task.ErrInvalid, "the folder "+task.ShowFile(f.Name)+" "+err.Error()+". Nothing was submitted.", "")
 }
 
-// folderGaps collects what the tasks of folder items do not get.
-type folderGaps struct{ special, oldResults, gitFiles []string }
+// folderOmissions collects the paths that the archives of folder items leave out, by reason.
+type folderOmissions struct{ special, oldResults, gitFiles []string }
 
-func (g *folderGaps) add(item string, tree *folderitem.Tree) {
+func (g *folderOmissions) add(item string, tree *folderitem.Tree) {
 	show := func(name string) string { return task.ShowFile(path.Join(item, name)) }
 	g.special = append(g.special, task.Map(tree.Special, show)...)
 	g.oldResults = append(g.oldResults, task.Map(tree.OldResults, show)...)
@@ -83,7 +85,7 @@ func (g *folderGaps) add(item string, tree *folderitem.Tree) {
 	}
 }
 
-func (g *folderGaps) say(c *command.Call) {
+func (g *folderOmissions) print(c *command.Call) {
 	const shown = 5
 	if len(g.special) > 0 {
 		c.Report.Note("lanjobs: note: left out: %s (sockets, pipes and devices cannot be sent)", wording.FirstFew(g.special, shown, ", "))
@@ -96,17 +98,17 @@ func (g *folderGaps) say(c *command.Call) {
 	}
 }
 
-// IsFolderAsSent reports whether a folder among the files of a job still has the stamp in f.Modified.
+// IsFolderAsSent reports whether a folder item is unchanged since the job was sent, judged by the stamp in f.Modified.
 func IsFolderAsSent(spec *task.Spec, f task.File) bool {
-	return changeOfFolder(spec, f, PathOf(spec, f.Name)) == receipts.Unchanged
+	return folderChange(spec, f, PathOf(spec, f.Name)) == receipts.Unchanged
 }
 
-// changeOfFolder compares the folder at dir with the one that a job has sent. As with a file, one that is gone counts as unchanged.
-func changeOfFolder(spec *task.Spec, f task.File, dir string) receipts.Change {
+// folderChange compares the folder at dir with the item f that the job has sent. As with a file, a deleted folder counts as unchanged.
+func folderChange(spec *task.Spec, f task.File, dir string) receipts.Change {
 	if !folderitem.IsArchive(f) {
 		return receipts.Unchanged
 	}
-	tree, err := readFolder(spec, f, dir)
+	tree, err := scanFolderItem(spec, f, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return receipts.Unchanged
 	}
@@ -119,22 +121,22 @@ func changeOfFolder(spec *task.Spec, f task.File, dir string) receipts.Change {
 	return receipts.Unchanged
 }
 
-// putFolder packs a folder again, and uploads the archive from an offset on.
-func putFolder(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
-	tree, err := readFolder(spec, f, PathOf(spec, f.Name))
+// uploadFolder packs a folder item again, and streams the archive to the node, starting at the offset from.
+func uploadFolder(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
+	tree, err := scanFolderItem(spec, f, PathOf(spec, f.Name))
 	if err != nil {
 		return folderError(f, err)
 	}
 	archive, w := io.Pipe()
 	packed := make(chan error, 1)
 	go func() {
-		err := packAs(ctx, tree, f.Sum, w)
+		err := packAndVerify(ctx, tree, f.Sum, w)
 		w.CloseWithError(err)
 		packed <- err
 	}()
 	_, err = io.CopyN(io.Discard, archive, from)
 	if err == nil {
-		err = putRest(ctx, c, f, from, archive)
+		err = uploadFrom(ctx, c, f, from, archive)
 	}
 	archive.Close()
 	switch failure := <-packed; {
@@ -148,8 +150,8 @@ func putFolder(ctx context.Context, c *command.Call, spec *task.Spec, f task.Fil
 	return err
 }
 
-// packAs writes the archive of a tree, and fails unless it has a checksum.
-func packAs(ctx context.Context, tree *folderitem.Tree, sum task.Sum, w io.Writer) error {
+// packAndVerify writes the archive of a tree to w. It returns folderitem.ErrChanged if the archive's checksum is not sum.
+func packAndVerify(ctx context.Context, tree *folderitem.Tree, sum task.Sum, w io.Writer) error {
 	buffered := bufio.NewWriterSize(w, 256<<10)
 	now, err := tree.Pack(ctx, buffered)
 	if err == nil && now != sum {

@@ -12,16 +12,17 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// A result that is a folder arrives file by file, so it may exist and yet lack most of its files. It therefore gets a receipt of its own once
-// all have arrived.
+// A result folder is delivered file by file, so it may exist and yet be incomplete. The folder therefore gets a receipt of its own, which
+// says whether all files have arrived.
 
-// foldersAbove returns the folders on the path of a file that a pattern without wildcards may name for some item.
-func foldersAbove(pattern, name string) (folders []string) {
+// matchingAncestors returns the ancestor folders of name that a result pattern matches for some item. It returns nil if the pattern has a
+// wildcard besides its variables.
+func matchingAncestors(pattern, name string) (folders []string) {
 	if HasOwnWildcard(pattern) {
 		return nil
 	}
 	flat := strings.NewReplacer("*/", "*", "/", "\x00") // the value of a variable may have slashes, or be the folder .
-	filled := flat.Replace(fillPattern(pattern, nil))
+	filled := flat.Replace(expandPattern(pattern, nil))
 	for dir := path.Dir(name); dir != "." && dir != "/"; dir = path.Dir(dir) {
 		if glob.Match(filled, strings.ReplaceAll(dir, "/", "\x00")) {
 			folders = append(folders, dir)
@@ -30,8 +31,8 @@ func foldersAbove(pattern, name string) (folders []string) {
 	return folders
 }
 
-// noteWholeFolders adds a receipt for each folder among the results of which all files have been copied.
-func (r *Results) noteWholeFolders(results []apitype.ResultView) {
+// addFolderReceipts records for each result folder whether all its files have been delivered, and how many have receipts.
+func (r *Results) addFolderReceipts(results []apitype.ResultView) {
 	spec := r.Sources.Spec()
 	if spec == nil || r.History == nil || r.Aside != "" {
 		return
@@ -42,11 +43,10 @@ func (r *Results) noteWholeFolders(results []apitype.ResultView) {
 		if stage < 0 {
 			continue
 		}
-		sum, _ := r.copied.Load(r.NameOf(v))
 		for _, pattern := range spec.Stages[stage].Results {
-			for _, dir := range foldersAbove(pattern, r.NameOf(v)) {
+			for _, dir := range matchingAncestors(pattern, r.NameOf(v)) {
 				delivered[dir] = append(delivered[dir], filepath.Join(r.Into, r.NameOf(v)))
-				lacksFile[dir] = lacksFile[dir] || sum != v.Sum
+				lacksFile[dir] = lacksFile[dir] || !r.isCopied(v)
 			}
 		}
 	}
@@ -59,8 +59,8 @@ func (r *Results) noteWholeFolders(results []apitype.ResultView) {
 	}
 }
 
-// HasWholeFolder reports whether this machine has delivered a folder whole, and it has lost no file since. found has the names in into of the
-// files that are there now, and may have others.
+// HasWholeFolder reports whether the result folder into/dir was delivered completely, and has lost no file since. found lists the files
+// that exist now, relative to into; names outside dir are ignored.
 func (h *History) HasWholeFolder(into, dir string, found []string) bool {
 	if h == nil {
 		return false
@@ -73,7 +73,7 @@ func (h *History) HasWholeFolder(into, dir string, found []string) bool {
 
 // countReceipts returns how many different paths have a receipt.
 func (h *History) countReceipts(paths []string) (n int) {
-	for _, path := range slices.Compact(slices.Sorted(slices.Values(paths))) {
+	for _, path := range sortedSet(paths) {
 		if h.HasDelivered(path) {
 			n++
 		}

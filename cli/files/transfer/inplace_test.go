@@ -105,7 +105,7 @@ func TestIsCopyOfGoesByTheDateOrTheContent(t *testing.T) {
 	}
 }
 
-// A repeated --sync line has done the photo in the job j2. Then the user retries the cancelled job j1, or starts a new one.
+// A repeated --sync has done the photo in the job j2. Then the user retries the cancelled job j1, or starts a new one.
 func TestResultOfALaterJobWithTheSameWorkGetsASecondPass(t *testing.T) {
 	for _, c := range []struct {
 		name         string

@@ -14,17 +14,18 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file finds the results of earlier runs that look like those of a job which has succeeded. It only names them.
+// This file finds results of earlier runs that could be mistaken for those of the current job. It only reports them, and deletes nothing.
 
-// sayLeftovers names them. list has the job's final results.
-func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []apitype.ResultView) {
+// printLeftovers reports old results that the job has returned untouched, and old files in its result folders. list has the job's final
+// results.
+func (r *Results) printLeftovers(ctx context.Context, state task.JobState, list []apitype.ResultView) {
 	const shown = 3
 	if r.Sources.Spec() == nil {
 		return
 	}
 	show := func(names []string) string { return wording.FirstFew(task.Map(names, task.ShowFile), shown, ", ") }
 	var doubtful, usual []string
-	for _, old := range r.oldResultsPassedOn(ctx) {
+	for _, old := range r.untouchedOldResults(ctx) {
 		// A task that has failed may have been meant to make the file. But a job names a file exactly to pass it on, and every
 		// incremental build returns old files.
 		if state == task.JobPartial && old.isByPattern {
@@ -41,28 +42,28 @@ func (r *Results) sayLeftovers(ctx context.Context, state task.JobState, list []
 	if len(usual) > 0 {
 		r.Call.Report.Note("lanjobs: note: "+aboutPassedOn, show(usual))
 	}
-	surplus := r.surplusInFolders(list)
-	if len(surplus) > 0 {
-		r.Call.Report.Note("lanjobs: note: left in a result folder by an earlier run, and not made by this job: %s. If they are out of date, delete them.", show(surplus))
+	stale := r.staleFilesInFolders(list)
+	if len(stale) > 0 {
+		r.Call.Report.Note("lanjobs: note: left in a result folder by an earlier run, and not made by this job: %s. If they are out of date, delete them.", show(stale))
 	}
 }
 
 // oldResult is a result of an earlier run that a job has got as an input, and has returned untouched.
 type oldResult struct {
 	name        string
-	isByPattern bool // a stage has returned it without having its exact name among the results
+	isByPattern bool // the file matches a result pattern, and is not named literally
 }
 
-// oldResultsPassedOn returns the sentOldResults that a stage has returned, and that no task has made again. It also asks the stages whose
-// results are not fetched, because a later stage has read those.
-func (r *Results) oldResultsPassedOn(ctx context.Context) (passedOn []oldResult) {
+// untouchedOldResults returns those of sentOldResults that a stage has returned untouched, and that no task has rewritten. It also checks
+// intermediate stages, whose results are not fetched but are read by a later stage.
+func (r *Results) untouchedOldResults(ctx context.Context) (passedOn []oldResult) {
 	old := r.sentOldResults()
 	if len(old) == 0 {
 		return nil
 	}
 	isPassedOn := map[string]bool{}
 	isByPattern := map[string]bool{}
-	isMade := map[string]bool{}
+	isFromThisJob := map[string]bool{}
 	for _, st := range r.Sources.Spec().Stages {
 		if len(st.Results) == 0 {
 			continue
@@ -73,7 +74,7 @@ func (r *Results) oldResultsPassedOn(ctx context.Context) (passedOn []oldResult)
 		}
 		for _, v := range list.Items {
 			if !v.Untouched {
-				isMade[v.Name] = true
+				isFromThisJob[v.Name] = true
 				continue
 			}
 			isPassedOn[v.Name] = true
@@ -83,14 +84,14 @@ func (r *Results) oldResultsPassedOn(ctx context.Context) (passedOn []oldResult)
 		}
 	}
 	for _, name := range old {
-		if isPassedOn[name] && !isMade[name] {
+		if isPassedOn[name] && !isFromThisJob[name] {
 			passedOn = append(passedOn, oldResult{name: name, isByPattern: isByPattern[name]})
 		}
 	}
 	return passedOn
 }
 
-// sentOldResults returns the sorted names of the common inputs that this machine has once delivered as they are.
+// sentOldResults returns the sorted names of the job's common inputs that are unchanged results of an earlier run.
 func (r *Results) sentOldResults() []string {
 	spec := r.Sources.Spec()
 	common := slices.Clone(spec.Files)
@@ -109,9 +110,9 @@ func (r *Results) sentOldResults() []string {
 	return sortedSet(names)
 }
 
-// surplusInFolders returns the sorted names of the files that this machine has once delivered into a folder among the results, and that the
-// list lacks.
-func (r *Results) surplusInFolders(list []apitype.ResultView) []string {
+// staleFilesInFolders returns the sorted names of the files in the job's result folders that an earlier run has delivered, and that are not
+// in list.
+func (r *Results) staleFilesInFolders(list []apitype.ResultView) []string {
 	isListed, hasResults := map[string]bool{}, map[string]bool{} // by file, and by folder
 	for _, v := range list {
 		isListed[v.Name] = true
@@ -122,24 +123,24 @@ func (r *Results) surplusInFolders(list []apitype.ResultView) []string {
 	if len(hasResults) == 0 {
 		return nil
 	}
-	var surplus []string
+	var stale []string
 	visit := func(name string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() && !isListed[name] && r.History.HasDelivered(filepath.Join(r.Into, name)) {
-			surplus = append(surplus, name)
+			stale = append(stale, name)
 		}
 		return nil
 	}
-	for _, name := range wholeResults(r.Sources.Spec()) {
+	for _, name := range literalResults(r.Sources.Spec()) {
 		if hasResults[name] {
 			_ = fs.WalkDir(os.DirFS(r.Into), name, visit) // visit returns no error
 		}
 	}
-	return sortedSet(surplus)
+	return sortedSet(stale)
 }
 
-// wholeResults returns the results that a job names without wildcards. It leaves out a name that all items share: another job may have
-// filled that folder for other items.
-func wholeResults(spec *task.Spec) []string {
+// literalResults returns the names of the job's results that have no wildcard, with the item variables expanded. It leaves out a name that
+// all items share: another job may have filled that folder for other items.
+func literalResults(spec *task.Spec) []string {
 	names := map[string]bool{}
 	for i := range spec.Stages {
 		st := &spec.Stages[i]

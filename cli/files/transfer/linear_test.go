@@ -32,7 +32,7 @@ func newCopier(t *testing.T, files int) *copier {
 		st.Command = append(st.Command, in)
 		st.Files = append(st.Files, resultOf(in, "old").File)
 		v := resultOf(out, "old")
-		v.DeliveredTo = placeOf(c.into)
+		v.DeliveredTo = folderWithHost(c.into)
 		c.results = append(c.results, v)
 	}
 	c.spec = &task.Spec{Dir: c.into, Stages: []task.StageSpec{st}}
@@ -46,7 +46,7 @@ func (c *copier) newResults() *Results {
 func (c *copier) leaveReceipts() {
 	r := c.newResults()
 	for _, v := range c.results {
-		r.noteDelivered(c.t.Context(), v, c.into)
+		r.addReceipt(c.t.Context(), v, c.into)
 	}
 	r.History.save()
 }
@@ -55,10 +55,10 @@ func (c *copier) leaveReceipts() {
 func (c *copier) admitAll() {
 	r := c.newResults()
 	for _, v := range c.results {
-		a, err := r.open(resultOf(v.Name, "newer"), c.into)
+		a, err := r.openDestination(resultOf(v.Name, "newer"), c.into)
 		c.must(err)
-		c.must(errors.Join(r.admit(c.t.Context(), a, nil), a.root.Close()))
-		r.noteDelivered(c.t.Context(), v, c.into)
+		c.must(errors.Join(r.checkBeforeCommit(c.t.Context(), a, nil), a.root.Close()))
+		r.addReceipt(c.t.Context(), v, c.into)
 	}
 }
 

@@ -19,15 +19,17 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// A result folder that one task fills is one thing, such as a git repository, which a stale file would damage. So once all of it has arrived,
-// it loses the files that lanjobs has delivered there earlier and that it no longer has. They are kept like replaced files.
+// A result folder that a single task fills is a unit, such as a git repository, which a stale file would corrupt. So once the whole folder
+// has arrived, the files that lanjobs delivered there earlier and that are no longer results are removed. They are backed up like replaced
+// files.
 
-// ResultSet has the names of some results, each of which is a file or a folder.
+// ResultSet is a set of result names, each of a file or a folder.
 type ResultSet map[string]bool
 
-// SoleResults returns the results that only one task of a job makes. A name with a wildcard or a final slash is none: the user collects files there.
+// SoleResults returns the results that exactly one task of the job produces. It leaves out names with a wildcard or a final slash, because
+// the user collects files from several runs there.
 func SoleResults(spec *task.Spec) ResultSet {
-	makers := map[string]int{}
+	producers := map[string]int{}
 	for i := range spec.Stages {
 		st := &spec.Stages[i]
 		if spec.FeedsLaterStage(i) {
@@ -38,20 +40,20 @@ func SoleResults(spec *task.Spec) ResultSet {
 				continue
 			}
 			for _, name := range namesPerTask(st, pattern) {
-				makers[path.Clean(name)]++
+				producers[path.Clean(name)]++
 			}
 		}
 	}
-	sole := ResultSet{}
-	for name, count := range makers {
+	exclusive := ResultSet{}
+	for name, count := range producers {
 		if count == 1 && name != "." {
-			sole[name] = true
+			exclusive[name] = true
 		}
 	}
-	return sole
+	return exclusive
 }
 
-// namesPerTask fills in a pattern for each task or item of a stage. It returns nothing if the name does not tell them apart, even if this job
+// namesPerTask expands a result pattern for each task or item of a stage. It returns nil if the tasks would share a name, even if this job
 // has only one item: another job may have filled that folder for other items.
 func namesPerTask(st *task.StageSpec, pattern string) (names []string) {
 	if name, isFixed := task.Literal(pattern); isFixed && isOneTask(st) {
@@ -82,7 +84,7 @@ const itemDirVar = "LANJOBS_ITEM_DIR"
 
 func isOneTask(st *task.StageSpec) bool { return len(st.Items) == 0 && st.Shards == 1 }
 
-// FolderOf returns the innermost folder of the set that has a file, or "". A folder entry may be that folder itself.
+// FolderOf returns the innermost folder in the set that contains f, or "". If f is a folder, that may be f itself.
 func (s ResultSet) FolderOf(f task.File) string {
 	if f.IsFolder() && s[f.Name] {
 		return f.Name
@@ -95,21 +97,21 @@ func (s ResultSet) FolderOf(f task.File) string {
 	return ""
 }
 
-// removeObsolete removes the obsolete files from each sole folder that has arrived whole. Like any change of an existing file, that needs Force
-// or a Step, unless this command has copied the file. It is an error if a folder stays a mix of two attempts of its task. list has all results
-// of the selected tasks.
+// removeObsolete removes the files that are no longer results from each completely delivered folder of SoleResults. That needs Force or a
+// Step, unless this command has delivered the file itself. It returns an error if a folder remains a mix of two attempts of its task. list
+// has all results of the selected tasks.
 func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView) (err error) {
 	if r.Sources == nil {
 		return nil
 	}
-	sole := SoleResults(r.Sources.spec)
+	exclusive := SoleResults(r.Sources.spec)
 	isListed := map[string]bool{} // folded, because a disk may keep the case of an earlier name
 	for _, v := range list {
 		isListed[syncer.Fold(v.Name)] = true
 	}
 	var removed, left []string
-	for _, folder := range r.wholeFolders(sole, list) {
-		for _, name := range r.filesIn(folder, sole) {
+	for _, folder := range r.completeFolders(exclusive, list) {
+		for _, name := range r.filesIn(folder, exclusive) {
 			_, wasCopied := r.copied.Load(name)
 			isAllowed := r.Force || r.Step != nil || wasCopied
 			if isListed[syncer.Fold(name)] {
@@ -133,8 +135,9 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 	}
 	if len(left) > 0 && err == nil {
 		r.leftOlder.Store(true)
-		names := wording.FirstFew(task.Map(left, task.ShowFile), shownKept, ", ")
-		return task.NewProblem(task.ErrConflict, "a result folder also has files of another run of its task: "+names+".", r.replacing(left).String())
+		const shown = 5
+		names := wording.FirstFew(task.Map(left, task.ShowFile), shown, ", ")
+		return task.NewProblem(task.ErrConflict, "a result folder also has files of another run of its task: "+names+".", r.forceHint(left).String())
 	}
 	return err
 }
@@ -147,29 +150,30 @@ func (r *Results) isOfOtherAttempt(name string) bool {
 	return receipt.Job == r.Job || receipt.Work != "" && r.Sources.isWrittenSinceSubmit(file) && receipt.Work == r.Sources.work()
 }
 
-// wholeFolders returns the sorted folders of a set that one task has made without a doubt, and of which all files have been copied.
-func (r *Results) wholeFolders(sole ResultSet, list []apitype.ResultView) []string {
-	makers, isUnfit := map[string]shardOf{}, map[string]bool{} // by folder
+// completeFolders returns the sorted folders of the set whose files have all been delivered, and come from one task that was not told to
+// stop.
+func (r *Results) completeFolders(exclusive ResultSet, list []apitype.ResultView) []string {
+	producers, isUnfit := map[string]shardKey{}, map[string]bool{} // by folder
 	for _, v := range list {
-		folder := sole.FolderOf(v.File)
+		folder := exclusive.FolderOf(v.File)
 		if folder == "" || !v.IsResult() {
 			continue
 		}
-		maker := shardOf{v.Stage, v.Shard}
-		first, isKnown := makers[folder]
+		producer := shardKey{v.Stage, v.Shard}
+		first, isKnown := producers[folder]
 		sum, _ := r.copied.Load(v.Name)
-		if sum != v.Sum || v.Stopped != "" || isKnown && first != maker {
+		if sum != v.Sum || v.Stopped != "" || isKnown && first != producer {
 			isUnfit[folder] = true
 		}
-		makers[folder] = maker
+		producers[folder] = producer
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(makers)), func(folder string) bool { return isUnfit[folder] })
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(producers)), func(folder string) bool { return isUnfit[folder] })
 }
 
-// filesIn returns the regular files in and below a result folder. It skips the results of other tasks.
-func (r *Results) filesIn(folder string, sole ResultSet) (files []string) {
+// filesIn returns the regular files in and below a result folder, except the results of other tasks.
+func (r *Results) filesIn(folder string, exclusive ResultSet) (files []string) {
 	_ = fs.WalkDir(os.DirFS(r.Into), folder, func(name string, e fs.DirEntry, err error) error {
-		isOfOtherTask := sole[name] && name != folder
+		isOfOtherTask := exclusive[name] && name != folder
 		switch {
 		case err != nil: // what cannot be read stays
 		case isOfOtherTask && e.IsDir():
@@ -182,8 +186,8 @@ func (r *Results) filesIn(folder string, sole ResultSet) (files []string) {
 	return files
 }
 
-// mayRemove reports whether a file is an unchanged result of an earlier job. A step must have been sent that file: a parallel step may have
-// delivered it since.
+// mayRemove reports whether a file is an unchanged result that lanjobs has delivered, and neither a source nor an original edited in place.
+// A Step may only remove a file that it was sent: a parallel step may have delivered the file since.
 func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	file := filepath.Join(r.Into, name)
 	made := r.History.Find(ctx, r.Into, name, "")
@@ -197,7 +201,7 @@ func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	return !isEditedOriginal && !r.Sources.isNamed(file)
 }
 
-// remove keeps no copy of a target that its step was sent. mayRemove has found its receipt.
+// remove backs up and removes a file that mayRemove has accepted. A target that was sent to its Step gets no backup.
 func (r *Results) remove(name string) error {
 	change := replaced.Replacement{Name: name}
 	change.IsDisposable = func(old replaced.Version) bool { return r.Step != nil && r.Sources.hasSent(name, old.Sum) }

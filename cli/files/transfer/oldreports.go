@@ -17,9 +17,9 @@ import (
 
 const shardVar = "LANJOBS_SHARD"
 
-// oldReports returns the files in the folder that have the name of a report which a task has not written. list has the files of the job.
-func (r *Results) oldReports(j *apitype.JobView, list []apitype.ResultView) []string {
-	search := &oldSearch{dir: os.DirFS(r.Into), made: map[string]bool{}}
+// staleReports returns the files in r.Into that match a report pattern, but that no task of this job has written. list has the job's files.
+func (r *Results) staleReports(j *apitype.JobView, list []apitype.ResultView) []string {
+	search := &staleReportSearch{dir: os.DirFS(r.Into), made: map[string]bool{}}
 	written := map[string]map[int][]string{} // the names of the reports, by stage and shard
 	for _, v := range list {
 		search.made[syncer.Fold(v.Name)] = true
@@ -32,51 +32,52 @@ func (r *Results) oldReports(j *apitype.JobView, list []apitype.ResultView) []st
 	for i := range min(len(spec.Stages), len(j.Stages)) {
 		st := &spec.Stages[i]
 		for _, pattern := range st.Reports {
-			search.inStage(st, pattern, j.Stages[i].Shards.Total, written[st.Name])
+			search.searchStage(st, pattern, j.Stages[i].Shards.Total, written[st.Name])
 			if r.Gate == nil { // with --sync, the job lacks the items that are up to date
-				search.ofOtherItems(st, pattern, nil)
+				search.searchRemovedItems(st, pattern, nil)
 			}
 		}
 	}
-	old := slices.Compact(slices.Sorted(slices.Values(search.old)))
+	old := sortedSet(search.stale)
 	return slices.DeleteFunc(old, func(name string) bool { return r.Sources.isNamed(filepath.Join(r.Into, name)) })
 }
 
-// ReportsOfOtherItems returns the files in a folder that look like the reports of items which the whole list of a job no longer has.
+// ReportsOfOtherItems returns the files in the folder into that look like reports of items which are no longer in allItems.
 func ReportsOfOtherItems(spec *task.Spec, into string, allItems []string) []string {
-	search := &oldSearch{dir: os.DirFS(into)}
+	search := &staleReportSearch{dir: os.DirFS(into)}
 	st := &spec.Stages[len(spec.Stages)-1]
 	for _, pattern := range st.Reports {
-		search.ofOtherItems(st, pattern, allItems)
+		search.searchRemovedItems(st, pattern, allItems)
 	}
-	if len(search.old) == 0 {
+	if len(search.stale) == 0 {
 		return nil
 	}
 	isInput := map[string]bool{}
 	for _, name := range slices.Concat(allItems, st.NamedFiles) {
 		isInput[name] = true
 	}
-	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(search.old))), func(name string) bool { return isInput[name] })
+	return slices.DeleteFunc(sortedSet(search.stale), func(name string) bool { return isInput[name] })
 }
 
-// oldSearch looks for old reports in a folder.
-type oldSearch struct {
+// staleReportSearch collects the reports of earlier runs in a folder.
+type staleReportSearch struct {
 	dir     fs.FS
 	made    map[string]bool // the names of the job's files, folded
 	visited int
 	gaveUp  bool
-	old     []string
+	stale   []string
 }
 
-// inStage searches with one pattern of a stage that has so many shards.
-func (s *oldSearch) inStage(st *task.StageSpec, pattern string, shards int, written map[int][]string) {
+// searchStage collects the stale files for one report pattern of a stage. shards is the stage's number of shards, and written has the names
+// of the files that each shard has returned.
+func (s *staleReportSearch) searchStage(st *task.StageSpec, pattern string, shards int, written map[int][]string) {
 	vars := task.VarsIn(pattern)
 	namesItem := len(st.Items) > 0 && slices.ContainsFunc(vars, task.IsItemVar)
 	namesShard := st.Size == 0 && slices.Contains(vars, shardVar)
 	switch {
 	case namesItem && st.Size > 0:
 		for _, item := range st.Items {
-			s.ofOneTask(fillPattern(pattern, st.ItemVars(item, "/")), nil)
+			s.searchTask(expandPattern(pattern, st.ItemVars(item, "/")), nil)
 		}
 	case namesItem, namesShard:
 		for shard := range shards {
@@ -84,48 +85,49 @@ func (s *oldSearch) inStage(st *task.StageSpec, pattern string, shards int, writ
 			if shard < len(st.Items) {
 				values = append(values, st.ItemVars(st.Items[shard], "/")...)
 			}
-			s.ofOneTask(fillPattern(pattern, values), written[shard])
+			s.searchTask(expandPattern(pattern, values), written[shard])
 		}
 	default:
-		s.ofAllTasks(fillPattern(pattern, nil), shards, written)
+		s.searchSharedPattern(expandPattern(pattern, nil), shards, written)
 	}
 }
 
-// ofOtherItems searches for the reports of items that the list no longer has, such as a deleted test file. It needs a pattern with a folder
-// of its own: any other would match files that are no reports.
-// allItems has those that the job may lack because they are up to date.
-func (s *oldSearch) ofOtherItems(st *task.StageSpec, pattern string, allItems []string) {
+// searchRemovedItems collects the reports of items that are no longer in the list, such as a deleted test file. It skips a pattern that
+// does not start with a fixed folder, because that would match unrelated files. The reports of allItems, which may be up to date, are not
+// stale.
+func (s *staleReportSearch) searchRemovedItems(st *task.StageSpec, pattern string, allItems []string) {
 	top, _, hasFolder := strings.Cut(path.Clean(pattern), "/")
 	hasOwnFolder := hasFolder && len(task.VarsIn(top)) == 0 && !glob.HasWildcard(top)
 	if !hasOwnFolder || !slices.ContainsFunc(task.VarsIn(pattern), task.IsItemVar) {
 		return
 	}
-	others := slices.DeleteFunc(s.find(fillPattern(pattern, nil)), s.isMade)
+	others := slices.DeleteFunc(s.find(expandPattern(pattern, nil)), s.isFromThisJob)
 	if len(others) == 0 {
 		return
 	}
 	isOfItem, index := map[string]bool{}, &glob.Index{}
 	for _, item := range allItems {
-		found, _ := index.Find(s.dir, fillPattern(pattern, st.ItemVars(item, "/")), new(int)) // a file that cannot be seen misleads nobody
+		found, _ := index.Find(s.dir, expandPattern(pattern, st.ItemVars(item, "/")), new(int)) // a file that cannot be seen misleads nobody
 		for _, name := range found.Files {
 			isOfItem[name] = true
 		}
 	}
-	s.old = append(s.old, slices.DeleteFunc(others, func(name string) bool { return isOfItem[name] })...)
+	s.stale = append(s.stale, slices.DeleteFunc(others, func(name string) bool { return isOfItem[name] })...)
 }
 
-// ofOneTask searches with a pattern for the reports of a single task or item, unless that has written one.
-func (s *oldSearch) ofOneTask(pattern string, written []string) {
+// searchTask collects the matches of a pattern that belongs to a single task or item, unless the job has written one of them.
+func (s *staleReportSearch) searchTask(pattern string, written []string) {
 	if matchesAny(pattern, written) {
 		return
 	}
-	if found := s.find(pattern); !slices.ContainsFunc(found, s.isMade) {
-		s.old = append(s.old, found...)
+	if found := s.find(pattern); !slices.ContainsFunc(found, s.isFromThisJob) {
+		s.stale = append(s.stale, found...)
 	}
 }
 
-// ofAllTasks searches with a pattern that the shards share, unless each of them has written a file for it.
-func (s *oldSearch) ofAllTasks(pattern string, shards int, written map[int][]string) {
+// searchSharedPattern collects the matches of a pattern that all shards share, except the files that the job has written. It collects
+// nothing if every shard has written a match.
+func (s *staleReportSearch) searchSharedPattern(pattern string, shards int, written map[int][]string) {
 	writers := 0
 	for _, names := range written {
 		if matchesAny(pattern, names) {
@@ -133,14 +135,14 @@ func (s *oldSearch) ofAllTasks(pattern string, shards int, written map[int][]str
 		}
 	}
 	if writers < max(shards, 1) {
-		s.old = append(s.old, slices.DeleteFunc(s.find(pattern), s.isMade)...)
+		s.stale = append(s.stale, slices.DeleteFunc(s.find(pattern), s.isFromThisJob)...)
 	}
 }
 
-func (s *oldSearch) isMade(name string) bool { return s.made[syncer.Fold(name)] }
+func (s *staleReportSearch) isFromThisJob(name string) bool { return s.made[syncer.Fold(name)] }
 
 // find returns the matches of a pattern. After an error, such as too many searched files, it tries only patterns without wildcards.
-func (s *oldSearch) find(pattern string) []string {
+func (s *staleReportSearch) find(pattern string) []string {
 	if !glob.HasWildcard(pattern) {
 		found, _ := glob.Files(s.dir, pattern, new(int)) // a file that cannot be seen misleads nobody
 		return found
@@ -157,8 +159,8 @@ func matchesAny(pattern string, names []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return glob.Match(pattern, name) })
 }
 
-// fillPattern returns a pattern with the values of its variables, and * for those that only a machine knows.
-func fillPattern(pattern string, values []task.KV) string {
+// expandPattern substitutes values for the variables of a pattern, and * for each variable without a value.
+func expandPattern(pattern string, values []task.KV) string {
 	known := task.Lookup(values)
 	pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, func(name string) (string, bool) {
 		if value, found := known(name); found {

@@ -41,7 +41,7 @@ func TestOldReportsAreThoseThatATaskWouldHaveWritten(t *testing.T) {
 		for shard, name := range c.written {
 			list = append(list, apitype.ResultView{Name: name, Stage: "main", Shard: shard, Report: true})
 		}
-		if got := strings.Join(r.oldReports(job, list), " "); got != c.want {
+		if got := strings.Join(r.staleReports(job, list), " "); got != c.want {
 			t.Errorf("%s, after the shards wrote %q: the old reports are %q, want %q", c.pattern, c.written, got, c.want)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// giveOwners gives a file the group of another one, and its owner too if this user may do that.
-func giveOwners(root *os.Root, name string, like fs.FileInfo) error {
+// copyOwnership gives the file name the group of like, and also its owner if this user may do that.
+func copyOwnership(root *os.Root, name string, like fs.FileInfo) error {
 	now, err := root.Stat(name)
 	if err != nil {
 		return err

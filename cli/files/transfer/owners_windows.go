@@ -5,5 +5,5 @@ import (
 	"os"
 )
 
-// giveOwners does nothing: on Windows, a new file inherits the rights of its folder.
-func giveOwners(*os.Root, string, fs.FileInfo) error { return nil }
+// copyOwnership does nothing: on Windows, a new file inherits the rights of its folder.
+func copyOwnership(*os.Root, string, fs.FileInfo) error { return nil }

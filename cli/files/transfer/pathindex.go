@@ -8,44 +8,45 @@ import (
 	"lanjobs/cli/files/syncer"
 )
 
-// pathIndex finds the input files of a job by any path that leads to them. After the last add, it is safe for concurrent use.
+// pathIndex maps a local path to the names that the file has in the job, also through links. After the last add, it is safe for concurrent
+// use.
 type pathIndex struct {
-	byLastPart map[string]*namesakes
+	byBaseName map[string]*baseNameBucket
 }
 
 // indexedFile is a file with its name in the job.
 type indexedFile struct{ name, path string }
 
-// namesakes are the files whose paths have the same last part.
-type namesakes struct {
+// baseNameBucket holds the files that have the same case-folded base name.
+type baseNameBucket struct {
 	files []indexedFile
 
 	grouped    sync.Once
 	byRealPath map[string][]indexedFile
 }
 
-// fewNamesakes is how many files are compared one by one. That also finds a file which another mount shows. A site may have thousands of
-// files named index.html, and as many results.
-const fewNamesakes = 8
+// maxLinearScan is the bucket size up to which every file is compared, which also finds a file through another mount. Larger buckets are
+// indexed by real path: a site may have thousands of files named index.html, and as many results.
+const maxLinearScan = 8
 
-func lastPart(path string) string { return syncer.Fold(filepath.Base(path)) }
+func foldedBase(path string) string { return syncer.Fold(filepath.Base(path)) }
 
 func realPath(path string) string { return syncer.Fold(syncer.WithoutLinks(path)) }
 
 func (x *pathIndex) add(name, path string) {
-	if x.byLastPart == nil {
-		x.byLastPart = map[string]*namesakes{}
+	if x.byBaseName == nil {
+		x.byBaseName = map[string]*baseNameBucket{}
 	}
-	key := lastPart(path)
-	if x.byLastPart[key] == nil {
-		x.byLastPart[key] = &namesakes{}
+	key := foldedBase(path)
+	if x.byBaseName[key] == nil {
+		x.byBaseName[key] = &baseNameBucket{}
 	}
-	x.byLastPart[key].files = append(x.byLastPart[key].files, indexedFile{name, path})
+	x.byBaseName[key].files = append(x.byBaseName[key].files, indexedFile{name, path})
 }
 
-// namesAt returns the names of the file at a path.
+// namesAt returns the names under which the job knows the file at path.
 func (x *pathIndex) namesAt(path string) (names []string) {
-	all := x.byLastPart[lastPart(path)]
+	all := x.byBaseName[foldedBase(path)]
 	if all == nil {
 		return nil
 	}
@@ -60,8 +61,9 @@ func (x *pathIndex) namesAt(path string) (names []string) {
 	return names
 }
 
-func (n *namesakes) candidatesFor(path string) []indexedFile {
-	if len(n.files) <= fewNamesakes {
+// candidatesFor returns the files of the bucket that may be the same file as path.
+func (n *baseNameBucket) candidatesFor(path string) []indexedFile {
+	if len(n.files) <= maxLinearScan {
 		return n.files
 	}
 	n.grouped.Do(func() {

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// PathOf returns where this command finds an input file of a job, or "" if only the cluster has it.
+// PathOf returns the local path of a job's input file, or "" if only the cluster has the file.
 func PathOf(spec *task.Spec, name string) string {
 	if from, found := spec.Origin(name); found {
 		return from
@@ -18,7 +18,8 @@ func PathOf(spec *task.Spec, name string) string {
 	return filepath.Join(spec.Dir, name)
 }
 
-// IsOfferedFrom reports whether the shards of a stored job read their files from a folder. An offer is named after its checksum.
+// IsOfferedFrom reports whether the shards of a stored job read their inputs directly from dir. It rebuilds the offer for dir and compares
+// checksums, because the job stores only the checksum of its offer.
 func IsOfferedFrom(spec *task.Spec, dir string) bool {
 	offer := apitype.OfferBody{Dir: dir}
 	for _, st := range spec.Stages {

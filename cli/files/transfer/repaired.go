@@ -21,11 +21,10 @@ type offeredJob struct {
 	clockOffset time.Duration // what to add to a time of the leader to get that of this machine
 }
 
-// changeSinceRead returns how an input has changed since the job got it. A change from before the last start of the result's shard makes
-// the input only touched. Only clocks show that order, so a result that replaces the input keeps a copy. It sends requests only for an
-// input that has changed.
+// changeSinceRead returns how an input has changed since the shard of v read it. A change from before the shard's last start counts only as
+// Touched, because that order rests on clocks alone. It queries the cluster only for an input that has changed.
 func (s *Sources) changeSinceRead(ctx context.Context, name string, v apitype.ResultView) receipts.Change {
-	change := s.compare(ctx, name, v)
+	change := s.inputChange(ctx, name, v)
 	sent := s.files[name]
 	isReadAtStart := s.offered != nil && sent.Sum == "" && len(sent.Data) == 0
 	if change != receipts.Changed || !isReadAtStart || !s.isReadBy(ctx, name, v) {
@@ -42,7 +41,8 @@ func (s *Sources) changeSinceRead(ctx context.Context, name string, v apitype.Re
 	return change
 }
 
-// isReadBy reports whether a file belongs to an item of the shard of a result. Only the cluster knows how a batch was divided.
+// isReadBy reports whether the input name belongs to an item of the shard of v. It asks the cluster, which alone knows how items were
+// batched.
 func (s *Sources) isReadBy(ctx context.Context, name string, v apitype.ResultView) bool {
 	i := s.spec.Stage(v.Stage)
 	shard, err := s.call.API.Read(ctx, apitype.GetShard.At(s.offered.id, v.Stage, v.Shard))

@@ -7,17 +7,17 @@ import (
 	"lanjobs/task/folders/replaced"
 )
 
-// putInPlace gives a complete download the name of its arrival, and says where the earlier file is.
-func (r *Results) putInPlace(a *arrival, part string) error {
-	isMadeFromIt := a.isResult && a.role != noInput && !r.Step.hasAdded(a.Name)
-	change := replaced.Replacement{Root: a.root, Name: a.name, Draft: part, IsDisposable: r.disposableTest(a), IsOriginal: isMadeFromIt}
+// commit renames the finished download part to its destination through replaced.Replace, and prints where the backup of the old file is.
+func (r *Results) commit(a *incoming, part string) error {
+	editsInPlace := a.isResult && a.role != roleNone && !r.Step.hasAdded(a.Name)
+	change := replaced.Replacement{Root: a.root, Name: a.name, Draft: part, IsDisposable: r.disposablePredicate(a), IsOriginal: editsInPlace}
 	isSynced := r.Gate != nil && a.into == r.Into
 	var kept replaced.Kept
 	var err error
 	switch {
 	case isSynced:
 		kept, err = r.Gate.Replace(change)
-	case a.mayBeCut: // even with --keep-replaced 0, because the earlier file may be the only whole one
+	case a.mayBeIncomplete: // even with --keep-replaced 0, because the earlier file may be the only complete version
 		change.Keeper = r.keeperIn(a.into)
 		kept, err = replaced.Replace(change)
 	default:
@@ -27,26 +27,26 @@ func (r *Results) putInPlace(a *arrival, part string) error {
 		return &nameError{err, false}
 	}
 	if err != nil {
-		return refusedName(a.name, err)
+		return renameError(a.name, err)
 	}
 	if kept.IsFirstOriginal {
 		r.Call.Report.Warn("lanjobs: note: the originals are kept in %s. To keep none, add --keep-replaced 0", task.ShowFile(kept.Store))
 	}
 	switch name := r.NameOf(a.ResultView); {
 	case isSynced: // its summary names the files
-	case a.mayBeCut && kept.Path != "":
+	case a.mayBeIncomplete && kept.Path != "":
 		r.Call.Report.Note("lanjobs: the new %s may be incomplete; the earlier file is kept as %s", task.ShowFile(name), task.ShowFile(kept.Path))
 	default:
-		r.sayKept(name, kept)
+		r.printBackup(name, kept)
 	}
 	return nil
 }
 
-// disposableTest returns replaced.Replacement.IsDisposable for the file in the place of an arrival. It accepts an earlier report, and a target
-// that its step was sent, if lanjobs has delivered that file and nobody has changed it.
-func (r *Results) disposableTest(a *arrival) func(replaced.Version) bool {
-	isReport := a.isReport && a.role != aSource
-	if a.mayBeCut || !isReport && !a.isTarget {
+// disposablePredicate returns the replaced.Replacement.IsDisposable for a download. The old file needs no backup if it is an earlier
+// report, or a target that was sent to its Step, and if it is unchanged since lanjobs delivered it.
+func (r *Results) disposablePredicate(a *incoming) func(replaced.Version) bool {
+	isReport := a.isReport && a.role != roleSource
+	if a.mayBeIncomplete || !isReport && !a.isTarget {
 		return nil
 	}
 	return func(old replaced.Version) bool {
@@ -62,23 +62,24 @@ func (r *Results) replace(into string, change replaced.Replacement) (replaced.Ke
 	return replaced.Replace(change)
 }
 
+// keeperIn returns the backup store of the folder into, which tags backups for this command's Expiry.
 func (r *Results) keeperIn(into string) replaced.Keeper {
 	return replaced.Folder{Dir: into, Clock: r.Call.Clock}.KeeperFor(r.Expiry.owner())
 }
 
-// shownKept is how many of the kept files a command names.
-const shownKept = 5
+// maxPrintedBackups is how many backups a command names individually.
+const maxPrintedBackups = 5
 
-// sayKept says where a replaced file is, if it was kept.
-func (r *Results) sayKept(name string, kept replaced.Kept) {
+// printBackup prints where the backup of the replaced file name is, if one was made.
+func (r *Results) printBackup(name string, kept replaced.Kept) {
 	if kept.Path == "" {
 		return
 	}
 	r.kept++
 	switch {
-	case r.kept <= shownKept:
+	case r.kept <= maxPrintedBackups:
 		r.Call.Report.Note("lanjobs: a new file replaces %s; the earlier one is kept as %s", task.ShowFile(name), task.ShowFile(kept.Path))
-	case r.kept == shownKept+1:
+	case r.kept == maxPrintedBackups+1:
 		r.Call.Report.Note("lanjobs: further replaced files are kept in %s", task.ShowFile(kept.Store))
 	}
 }

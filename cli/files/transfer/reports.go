@@ -10,34 +10,35 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// shownReports is how many reports a closing line names.
-const shownReports = 10
+// maxPrintedReports is how many reports a warning names.
+const maxPrintedReports = 10
 
 // reportState is what Results knows about the reports of its job.
 type reportState struct {
-	clashes []clash // of the latest list
+	clashes []nameClash // of the latest list
 
 	mu      sync.Mutex
 	refused []string // the reports that would have replaced a source
 }
 
-// clash is a report that was not copied, because another file of the job has its name.
-type clash struct{ kept, other apitype.ResultView }
+// nameClash is a report (other) that was not delivered, because a different file of the job (kept) has the same name.
+type nameClash struct{ kept, other apitype.ResultView }
 
 func (r *Results) hasReports() bool { return r.Sources != nil && r.Sources.spec.HasReports() }
 
-func (s *reportState) refuse(name string) {
+// addRefused records a report that was not delivered because it would have replaced a source.
+func (s *reportState) addRefused(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.refused = append(s.refused, task.ShowFile(name))
 }
 
-// leftSome reports whether the cluster must keep reports that are not in the folder.
-func (s *reportState) leftSome() bool { return len(s.clashes)+len(s.refused) > 0 }
+// hasUndelivered reports whether some reports were not delivered, so that the cluster must keep them.
+func (s *reportState) hasUndelivered() bool { return len(s.clashes)+len(s.refused) > 0 }
 
-// takeReports divides a list into results and mere reports. Of several files with one name, a result comes first, and then the report of a
-// failed shard, which a green one must not hide. The other reports of that name are left out.
-func (r *Results) takeReports(list []apitype.ResultView) (results, reports []apitype.ResultView) {
+// splitReports splits a list into results and files that are only reports. Among files with the same name, a result wins, and then the
+// report of a failed shard, which a passing shard must not hide. Losing reports with different content are recorded in r.reports.clashes.
+func (r *Results) splitReports(list []apitype.ResultView) (results, reports []apitype.ResultView) {
 	r.reports.clashes = nil
 	var failed, passed []apitype.ResultView
 	for _, v := range list {
@@ -63,22 +64,22 @@ func (r *Results) takeReports(list []apitype.ResultView) (results, reports []api
 			byName[r.NameOf(v)] = v
 			reports = append(reports, v)
 		} else if kept.Sum != v.Sum {
-			r.reports.clashes = append(r.reports.clashes, clash{kept, v})
+			r.reports.clashes = append(r.reports.clashes, nameClash{kept, v})
 		}
 	}
 	return results, reports
 }
 
-// closeReports says which reports of a job are missing from the folder, and which files there are older ones. It returns an error if two
-// reports have one name, unless the job has failed: that is the news, and it sets the exit code.
-func (r *Results) closeReports(j *apitype.JobView, list []apitype.ResultView) error {
-	say := r.Call.Report.Warn
-	if refused := slices.Compact(slices.Sorted(slices.Values(r.reports.refused))); len(refused) > 0 {
-		say("lanjobs: warning: a report never replaces the file of an item, one that --files names, or an edit that its task has not seen. These were kept: %s", wording.FirstFew(refused, shownReports, ", "))
+// checkReports warns of reports that were not delivered, and of stale reports in the folder. A name clash is returned as an error, unless
+// the job has failed: then it is only a warning, so that the job's failure sets the exit code.
+func (r *Results) checkReports(j *apitype.JobView, list []apitype.ResultView) error {
+	warn := r.Call.Report.Warn
+	if refused := sortedSet(r.reports.refused); len(refused) > 0 {
+		warn("lanjobs: warning: a report never replaces the file of an item, one that --files names, or an edit that its task has not seen. These were kept: %s", wording.FirstFew(refused, maxPrintedReports, ", "))
 	}
 	if r.hasReports() && j.Ended != nil && len(r.Query) == 0 && r.Aside == "" {
-		if old := r.oldReports(j, list); len(old) > 0 {
-			say("lanjobs: warning: old reports, which no task of this run has written: %s", wording.FirstFew(task.Map(old, task.ShowFile), shownReports, ", "))
+		if old := r.staleReports(j, list); len(old) > 0 {
+			warn("lanjobs: warning: old reports, which no task of this run has written: %s", wording.FirstFew(task.Map(old, task.ShowFile), maxPrintedReports, ", "))
 		}
 	}
 	problem := r.clashProblem()
@@ -86,12 +87,13 @@ func (r *Results) closeReports(j *apitype.JobView, list []apitype.ResultView) er
 	case problem == nil:
 		return nil
 	case j.State == task.JobFailed:
-		say("lanjobs: warning: %s %s", problem.Detail, problem.Hint)
+		warn("lanjobs: warning: %s %s", problem.Detail, problem.Hint)
 		return nil
 	}
 	return problem
 }
 
+// clashProblem returns the error for the recorded name clashes, or nil if there are none.
 func (r *Results) clashProblem() *task.Problem {
 	if len(r.reports.clashes) == 0 {
 		return nil
@@ -104,7 +106,7 @@ func (r *Results) clashProblem() *task.Problem {
 	}
 	hint := "Put the item or the number of the task into the name."
 	if r.Rescue == "" {
-		hint += " " + r.elsewhere(fmt.Sprintf("%s/%s/%d", r.Job, other.Stage, other.Shard)).String()
+		hint += " " + r.otherFolderHint(fmt.Sprintf("%s/%s/%d", r.Job, other.Stage, other.Shard)).String()
 	}
 	return task.NewProblem(task.ErrConflict, detail, hint)
 }

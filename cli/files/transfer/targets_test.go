@@ -44,7 +44,7 @@ func TestWrongClockOfAWorkerDoesNotDateATarget(t *testing.T) {
 		"cp -p":       {ofInput, ofInput},
 		"tar x":       {begun.AddDate(-1, 0, 0), begun.AddDate(-1, 0, 0)},
 	} {
-		got := time.Unix(0, step.dateOf(task.File{Modified: task.DateOf(c.left)}, now))
+		got := time.Unix(0, step.targetMtime(task.File{Modified: task.DateOf(c.left)}, now))
 		if !got.Equal(c.want) {
 			t.Errorf("%s: got the date %v, want %v", name, got, c.want)
 		}

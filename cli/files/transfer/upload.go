@@ -33,8 +33,8 @@ const (
 	parallelTransfers = 4
 	// maxTries limits the tries of a file transfer. There is a pause of one second between tries.
 	maxTries = 30
-	// largeFile is the size in bytes from which reading or uploading a file prints a progress message.
-	largeFile = 200e6
+	// largeFileBytes is the size in bytes from which reading or uploading a file prints a progress message.
+	largeFileBytes = 200e6
 	// noLimit is a practically infinite timeout, for requests whose duration depends on the size of files.
 	noLimit = 365 * 24 * time.Hour
 )
@@ -50,48 +50,49 @@ func SendAll(ctx context.Context, c *command.Call, spec *task.Spec) error {
 	return send(ctx, c, spec, true)
 }
 
-func send(ctx context.Context, c *command.Call, spec *task.Spec, all bool) error {
+// send implements Send and SendAll. Unless uploadsItems is set, it first offers the node to read the items' files directly from the folder.
+func send(ctx context.Context, c *command.Call, spec *task.Spec, uploadsItems bool) error {
 	var files, items []*task.File
-	large := func(list []task.File) {
+	addNonEmpty := func(list []task.File) {
 		for i := range list {
 			if list[i].Size > 0 && PathOf(spec, list[i].Name) != "" {
 				files = append(files, &list[i])
 			}
 		}
 	}
-	large(spec.Files)
+	addNonEmpty(spec.Files)
 	offer := apitype.OfferBody{Dir: spec.Dir}
 	for _, st := range spec.Stages {
-		large(st.Files)
+		addNonEmpty(st.Files)
 		for _, list := range st.FilesOfItems() {
 			for i, f := range list {
 				_, elsewhere := spec.Origin(f.Name)
-				all = all || elsewhere || folderitem.IsArchive(f) // a folder must be read at one moment
-				if PathOf(spec, f.Name) != "" && !f.IsFolder() {  // an offer has the files of one folder
+				uploadsItems = uploadsItems || elsewhere || folderitem.IsArchive(f) // a folder must be read at one moment
+				if PathOf(spec, f.Name) != "" && !f.IsFolder() {                    // an offer has the files of one folder
 					items, offer.Names = append(items, &list[i]), append(offer.Names, f.Name)
 				}
 			}
 		}
 	}
-	all = all || spec.Schedule != nil // an offer lasts only as long as a job
+	uploadsItems = uploadsItems || spec.Schedule != nil // an offer lasts only as long as a job
 	folders, err := measureFolders(ctx, c, spec)
 	if err != nil || len(files)+len(items)+folders == 0 && !spec.HasResults() {
 		return err
 	}
-	if len(items) > 0 && !all && !c.Opt.DryRun {
+	if len(items) > 0 && !uploadsItems && !c.Opt.DryRun {
 		home, err := c.API.Write(ctx, apitype.OfferFiles.With(offer), client.Limit(noLimit))
 		if err == nil {
 			spec.Home.Node, spec.Home.Offer = home.Node, home.Offer // Home.Waits stays
 		}
-		all = errors.Is(err, task.ErrNotAllowed)
-		if err != nil && !all {
+		uploadsItems = errors.Is(err, task.ErrNotAllowed)
+		if err != nil && !uploadsItems {
 			return err
 		}
-		if all {
-			noteUnreadable(c, err)
+		if uploadsItems {
+			printOfferRefused(c, err)
 		}
 	}
-	if all {
+	if uploadsItems {
 		files = append(files, items...)
 	}
 	if err := computeSums(ctx, c, spec, files); err != nil || c.Opt.DryRun {
@@ -102,8 +103,9 @@ func send(ctx context.Context, c *command.Call, spec *task.Spec, all bool) error
 	return err
 }
 
-// noteUnreadable says why the node has refused an offer. With a login that is no news.
-func noteUnreadable(c *command.Call, refusal error) {
+// printOfferRefused prints why the node cannot read the inputs directly, so that they are uploaded. It is silent with a login, where that
+// is expected.
+func printOfferRefused(c *command.Call, refusal error) {
 	if c.Reach.UsesLogin() {
 		return
 	}
@@ -113,7 +115,7 @@ func noteUnreadable(c *command.Call, refusal error) {
 	}
 }
 
-// IsReadInPlace reports whether the node could read some files for the shards of a job where they are, so that they need no upload.
+// IsReadInPlace reports whether the node can read the named inputs directly from the job's folder, so that they need no upload.
 func IsReadInPlace(ctx context.Context, c *command.Call, spec *task.Spec, names []string) bool {
 	for _, name := range names {
 		if _, elsewhere := spec.Origin(name); elsewhere {
@@ -124,10 +126,11 @@ func IsReadInPlace(ctx context.Context, c *command.Call, spec *task.Spec, names 
 	return !errors.Is(err, task.ErrNotAllowed) // Send reports other errors
 }
 
-// claimID tells this command's claims on files from those of other commands.
+// claimID identifies this process in its claims. A claim keeps the node from deleting uploaded files before their job is submitted.
 var claimID = sync.OnceValue(rand.Text)
 
-// Submitted ends the claim on the files of a job that is in the ledger now. If the node has deleted some meanwhile, it sends them again.
+// Submitted releases the claim on the files of a job that is now in the ledger. It uploads again any file that the node has deleted
+// meanwhile.
 func Submitted(ctx context.Context, c *command.Call, spec *task.Spec) {
 	if len(spec.StoredFiles()) == 0 {
 		return
@@ -137,13 +140,14 @@ func Submitted(ctx context.Context, c *command.Call, spec *task.Spec) {
 	}
 }
 
+// computeSums sets the checksum of each file. It hashes small files in parallel, and large files in sequence.
 func computeSums(ctx context.Context, c *command.Call, spec *task.Spec, files []*task.File) error {
 	errs := make([]error, len(files))
 	var small sync.WaitGroup
 	for first := range parallelTransfers {
 		small.Go(func() {
 			for i := first; i < len(files) && ctx.Err() == nil; i += parallelTransfers {
-				if files[i].Size <= smallFile {
+				if files[i].Size <= smallFileBytes {
 					errs[i] = computeSum(ctx, spec, files[i])
 				}
 			}
@@ -154,10 +158,10 @@ func computeSums(ctx context.Context, c *command.Call, spec *task.Spec, files []
 		return err
 	}
 	for _, f := range files { // one at a time, which is fastest on a spinning disk
-		if f.Size >= largeFile {
-			c.Report.Progress("lanjobs: reading %s …", describe([]task.File{*f}))
+		if f.Size >= largeFileBytes {
+			c.Report.Progress("lanjobs: reading %s …", describeFiles([]task.File{*f}))
 		}
-		if f.Size > smallFile {
+		if f.Size > smallFileBytes {
 			if err := computeSum(ctx, spec, f); err != nil {
 				return err
 			}
@@ -166,6 +170,7 @@ func computeSums(ctx context.Context, c *command.Call, spec *task.Spec, files []
 	return nil
 }
 
+// computeSum sets f.Sum. It fails if the file's size is no longer f.Size.
 func computeSum(ctx context.Context, spec *task.Spec, f *task.File) error {
 	file, err := os.Open(PathOf(spec, f.Name))
 	if err != nil {
@@ -186,7 +191,8 @@ func changedWhileRead(f task.File) error {
 	return task.NewProblem(task.ErrInvalid, task.ShowFile(f.Name)+" changed while it was being read; nothing was submitted.", "Is another program still writing the file?")
 }
 
-func describe(files []task.File) string {
+// describeFiles formats the names and the total size of files for a message.
+func describeFiles(files []task.File) string {
 	shown := task.Map(files, func(f task.File) task.File { return task.File{Name: task.WithoutParamsDir(f.Name)} })
 	return fmt.Sprintf("%s (%s)", task.ShowFiles(shown), task.Bytes(task.TotalSize(files)))
 }
@@ -200,17 +206,17 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 		if err != nil || len(missing.Arrived) == 0 {
 			return missing.Node, err
 		}
-		if try == 0 && putSmall(ctx, c, spec, files, missing.Arrived) {
+		if try == 0 && uploadSmallFiles(ctx, c, spec, files, missing.Arrived) {
 			continue
 		}
-		uploads, each := errgroup.WithContext(ctx)
+		uploads, groupCtx := errgroup.WithContext(ctx)
 		uploads.SetLimit(parallelTransfers)
 		for _, f := range files {
 			if from, lacks := missing.Arrived[f.Sum]; lacks {
 				delete(missing.Arrived, f.Sum)
-				uploads.Go(func() error { return put(each, c, spec, f, from) })
-				if f.Size-from >= largeFile {
-					c.Report.Progress("lanjobs: uploading %s …", describe([]task.File{f}))
+				uploads.Go(func() error { return uploadFile(groupCtx, c, spec, f, from) })
+				if f.Size-from >= largeFileBytes {
+					c.Report.Progress("lanjobs: uploading %s …", describeFiles([]task.File{f}))
 				}
 			}
 		}
@@ -221,19 +227,20 @@ func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID,
 			}
 		}
 	}
-	return "", fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describe(files), last)
+	return "", fmt.Errorf("%s could not be uploaded: %w. Submit again to continue", describeFiles(files), last)
 }
 
-func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
+// uploadFile uploads a file or folder item, starting at the offset from.
+func uploadFile(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, from int64) error {
 	if folderitem.IsArchive(f) {
-		return putFolder(ctx, c, spec, f, from)
+		return uploadFolder(ctx, c, spec, f, from)
 	}
 	file, err := os.Open(PathOf(spec, f.Name))
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	err = putRest(ctx, c, f, from, io.NewSectionReader(file, from, f.Size-from))
+	err = uploadFrom(ctx, c, f, from, io.NewSectionReader(file, from, f.Size-from))
 	if err == nil {
 		return nil
 	}
@@ -243,8 +250,8 @@ func put(ctx context.Context, c *command.Call, spec *task.Spec, f task.File, fro
 	return err
 }
 
-// putRest uploads the content of a file from an offset on.
-func putRest(ctx context.Context, c *command.Call, f task.File, from int64, rest io.Reader) error {
+// uploadFrom uploads rest as the content of f, starting at the offset from.
+func uploadFrom(ctx context.Context, c *command.Call, f task.File, from int64, rest io.Reader) error {
 	query := url.Values{"size": {strconv.FormatInt(f.Size, 10)}, "from": {strconv.FormatInt(from, 10)}}
 	resp, err := c.API.Open(ctx, apitype.UploadFile.At(f.Sum).Where(query).With(&apitype.Raw{Body: rest}).Request)
 	if err != nil {
@@ -253,7 +260,8 @@ func putRest(ctx context.Context, c *command.Call, f task.File, from int64, rest
 	return resp.Body.Close()
 }
 
-// AwaitCopy calls Submitted for jobs, waits until their files are on a second machine, and says whether this one may sleep.
+// AwaitCopy calls Submitted for each job, waits until its files are replicated to a second machine, and prints whether this machine may
+// sleep.
 func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
 	if len(specs) == 0 {
@@ -269,13 +277,13 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	for _, spec := range specs {
 		if spec.Home.Offer != "" {
 			maySleep = false
-			sayReadsFromHere(c, spec)
+			printStayAwake(c, spec)
 		}
 		files := spec.StoredFiles()
 		if len(files) == 0 {
 			continue
 		}
-		c.Report.Progress("lanjobs: copying %s to a second machine …", describe(files))
+		c.Report.Progress("lanjobs: copying %s to a second machine …", describeFiles(files))
 		copied, err := c.API.Write(ctx, apitype.CopyFiles.With(apitype.FilesBody{Files: files}), client.Limit(noLimit))
 		if err != nil {
 			copied.Problem = cmp.Or(context.Cause(ctx), err).Error()
@@ -292,7 +300,8 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	}
 }
 
-func sayReadsFromHere(c *command.Call, spec *task.Spec) {
+// printStayAwake tells the user that this machine must stay awake, because the tasks read their inputs from it.
+func printStayAwake(c *command.Call, spec *task.Spec) {
 	takesUpload := c.Command.Name != "retry"
 	switch {
 	case !takesUpload:

@@ -15,8 +15,9 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// DigestOf returns the digest of all that the results of a job depend on, besides its items: the fields that count for task.ForSync. Records
-// store the digest, so its text keeps this order, and a new field adds nothing while it is not set. sumOf returns the checksum of a sent file.
+// DigestOf hashes everything that a job's results depend on besides its items: the fields selected by task.ForSync. Manifests store the
+// hash, so the hashed text must keep its order, and a new field must add nothing while it is unset. sumOf returns the checksum of a sent
+// file.
 func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	var text strings.Builder
 	add := func(kind string, values ...string) { fmt.Fprintf(&text, "%s %q\n", kind, values) }
@@ -52,8 +53,9 @@ func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	return syncer.Digest(text.String())
 }
 
-// WorkOf returns a digest of what a job does, for a comparison of two commands, such as one with --sync and one without. It leaves out how
-// they name their results, and what --files . sends along: the list, earlier results and reports, and the empty file behind a >.
+// WorkOf hashes what a job does, so that two invocations can be compared, such as one with --sync and one without. Unlike DigestOf, it
+// ignores the result patterns and what --files . picks up by accident: the item list, earlier results and reports, and the empty file of a
+// > redirection.
 func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	if look, isVideo := recipe.LookOfJob(spec); isVideo {
 		return syncer.Digest(look)
@@ -86,22 +88,23 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	return DigestOf(&bare, sumOf)
 }
 
-// MatchesForAnyItem reports whether some item could give a pattern of results or reports a match with this name, or name a folder
-// that has it. A pattern of nothing but variables would name every folder, so it stands only for files.
+// MatchesForAnyItem reports whether a result or report pattern, expanded for some item, matches name or one of its ancestor folders. A
+// pattern of only variables would match every folder, so it matches only files.
 func MatchesForAnyItem(pattern, name string) bool {
-	filled := fillPattern(pattern, nil)
+	filled := expandPattern(pattern, nil)
 	matches := func(one string) bool { return glob.Match(path.Clean(one), name) }
 	hasFixedText := strings.Trim(filled, "*/") != ""
-	return slices.ContainsFunc(glob.Alternatives(filled), matches) || hasFixedText && len(foldersAbove(pattern, name)) > 0
+	return slices.ContainsFunc(glob.Alternatives(filled), matches) || hasFixedText && len(matchingAncestors(pattern, name)) > 0
 }
 
-// HasOwnWildcard reports whether a pattern has a wildcard besides its variables.
+// HasOwnWildcard reports whether a pattern has a wildcard outside its variables.
 func HasOwnWildcard(pattern string) bool {
 	fixed, _ := task.ExpandVars(pattern, 4*task.MaxFileName, func(string) (string, bool) { return "", true })
 	return glob.HasWildcard(fixed)
 }
 
-// SumInSpec returns the checksum of a file of a job that was sent, or "" if its shard reads it when it starts.
+// SumInSpec returns the checksum of a sent file, also of one that is inlined in the spec. It returns "" for a file that its shard reads
+// only when it starts.
 func SumInSpec(f task.File) task.Sum {
 	if f.Size == 0 {
 		return filestore.SumOfText(string(f.Data))
@@ -109,7 +112,7 @@ func SumInSpec(f task.File) task.Sum {
 	return f.Sum
 }
 
-// RowOf returns a digest of an item of a stage, or "" if the item is a file. The order of the columns does not count.
+// RowOf hashes an item that is a line or a table row, regardless of the order of the columns. It returns "" if the item is a file.
 func RowOf(st *task.StageSpec, item string) string {
 	if len(st.ItemFiles) > 0 || item == "" {
 		return ""

@@ -16,39 +16,38 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// OfWritten returns what copies the written files of the same tasks into the same folder.
+// OfWritten returns a Results for the same tasks and folder that downloads their apitype.WrittenFiles instead of their results.
 func (r *Results) OfWritten() *Results {
 	return &Results{Call: r.Call, Job: r.Job, Query: r.Query, Into: r.Into, Force: r.Force, Aside: apitype.WrittenFiles,
-		Expiry: r.Expiry, History: r.History, mounts: r.watchedMounts(), failedApart: true}
+		Expiry: r.Expiry, History: r.History, mounts: r.watchedMounts(), separatesFailed: true}
 }
 
-// folderOf returns the folder of a file that is no result. The half file of a failed task must not lie among whole ones.
-func (r *Results) folderOf(v apitype.ResultView) apitype.Aside {
-	if r.failedApart && v.ShardFailed {
+// asideFolder returns the subfolder of r.Into for a file of r.Aside. A partial file of a failed task must not lie among complete files.
+func (r *Results) asideFolder(v apitype.ResultView) apitype.Aside {
+	if r.separatesFailed && v.ShardFailed {
 		return apitype.FailedFiles
 	}
 	return r.Aside
 }
 
-// Folders names the folders into which files have been copied.
+// Folders returns the subfolders into which files of r.Aside were delivered, joined with "and" for a message.
 func (r *Results) Folders() string {
-	paths := task.Map(r.Done, func(v apitype.ResultView) string { return filepath.Join(r.Into, string(r.folderOf(v))) })
-	slices.Sort(paths)
-	return strings.Join(slices.Compact(paths), " and ")
+	paths := task.Map(r.Done, func(v apitype.ResultView) string { return filepath.Join(r.Into, string(r.asideFolder(v))) })
+	return strings.Join(sortedSet(paths), " and ")
 }
 
-// isLostWritten reports whether an error says that no reachable machine has a written file.
-func (r *Results) isLostWritten(err error) bool {
+// isWrittenFileLost reports whether err means that no reachable machine has one of the apitype.WrittenFiles.
+func (r *Results) isWrittenFileLost(err error) bool {
 	return r.Aside == apitype.WrittenFiles && err != nil && exit.Code(err) == exit.NotFound
 }
 
-// maxRemade keeps a suggested retry short enough for any shell. The next get names the other tasks.
-const maxRemade = 500
+// maxShardsInHint keeps a suggested retry short enough for any shell. The next get names the other tasks.
+const maxShardsInHint = 500
 
-// remaking returns the step that makes the lost written files of one stage again, or no step. If the job has failed, that step also
-// repeats the failed tasks that have left files, so that one retry is enough.
-func (r *Results) remaking(ctx context.Context, files []apitype.ResultView, errs []error) report.Step {
-	first := slices.IndexFunc(errs, r.isLostWritten)
+// retryLostHint suggests the lanjobs retry that recreates the lost written files of one stage, or returns the zero Step if none is lost. If
+// the job has failed, the retry also covers the failed tasks that have left files, so that one retry is enough.
+func (r *Results) retryLostHint(ctx context.Context, files []apitype.ResultView, errs []error) report.Step {
+	first := slices.IndexFunc(errs, r.isWrittenFileLost)
 	if first < 0 {
 		return report.Step{}
 	}
@@ -56,18 +55,19 @@ func (r *Results) remaking(ctx context.Context, files []apitype.ResultView, errs
 	hasFailed := err == nil && j.State == task.JobFailed
 	var shards []int
 	for i, v := range files {
-		isNeeded := r.isLostWritten(errs[i]) || hasFailed && v.ShardFailed
+		isNeeded := r.isWrittenFileLost(errs[i]) || hasFailed && v.ShardFailed
 		if isNeeded && v.Stage == files[first].Stage {
 			shards = append(shards, v.Shard)
 		}
 	}
 	slices.Sort(shards)
 	shards = slices.Compact(shards)
-	ref := fmt.Sprintf("%s/%s/%s", r.Job, files[first].Stage, task.FormatRanges(shards[:min(len(shards), maxRemade)]))
+	ref := fmt.Sprintf("%s/%s/%s", r.Job, files[first].Stage, task.FormatRanges(shards[:min(len(shards), maxShardsInHint)]))
 	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all", ref))
 }
 
-// RescueWritten copies the written files of a job into a folder, and prints nothing. A file that fails does not stop the others.
+// RescueWritten silently downloads the apitype.WrittenFiles of a job into a folder. It continues after a failure, and returns the first
+// error.
 func RescueWritten(ctx context.Context, c *command.Call, job task.JobID, into string) error {
 	r := &Results{Call: c, Job: job, Aside: apitype.WrittenFiles, History: NewHistory(c)}
 	files, first := r.list(ctx, r.Aside)
@@ -75,6 +75,6 @@ func RescueWritten(ctx context.Context, c *command.Call, job task.JobID, into st
 		_, err := r.deliver(ctx, v, into)
 		first = cmp.Or(first, err)
 	}
-	r.confirm(ctx)
+	r.confirmDeliveries(ctx)
 	return first
 }

@@ -8,11 +8,12 @@ import (
 	"lanjobs/task"
 )
 
-// attachmentOf implements command.Command.Attachment. A line stands in for a program unless it has a job file or a list. --stdin is no list.
+// attachmentOf implements command.Command.Attachment. With --attach, lanjobs acts as the program itself, unless the invocation has a job
+// file or a list. --stdin is not a list.
 func attachmentOf(sorted []string) command.Attachment {
-	l := lineOf(sorted, Environment{})
-	g := l.given()
-	hasJobFile := len(l.operands) > 0 && !l.hasDash()
+	inv := parseInvocation(sorted, Environment{})
+	g := inv.flagValues()
+	hasJobFile := len(inv.operands) > 0 && !inv.hasDoubleDash()
 	hasList := slices.ContainsFunc([]string{"shards", "each", "lines", "csv"}, g.has) || g.isOn("all") || g.isOn("pipe")
 	switch {
 	case !g.isOn("attach"):
@@ -29,8 +30,8 @@ func setsList(setting string) bool {
 	return isWithin(key, "shards") || key == "broadcast" && value != "false"
 }
 
-// checkAttach refuses --attach with the flags whose work this command cannot stop.
-func checkAttach(g given) error {
+// checkAttach refuses --attach together with a flag whose job must outlive this command.
+func checkAttach(g flagValues) error {
 	switch {
 	case !g.isOn("attach"):
 	case g.isOn("detach"):
@@ -46,18 +47,19 @@ func checkAttach(g given) error {
 // IsAttached reports whether the job stops with the command.
 func (r *Request) IsAttached() bool { return r.Attach != command.Unattached }
 
-// StandsIn reports whether the caller of the line takes it for the program itself.
+// StandsIn reports whether lanjobs acts as the program itself, for a caller such as make (command.AsProgram).
 func (r *Request) StandsIn() bool { return r.Attach == command.AsProgram }
 
-// StartsOnce reports whether the job gets on_stop: fail. A program with checkpoints is meant to start again.
+// StartsOnce reports whether the job gets on_stop: fail, so that an interrupted task is not restarted. A program with checkpoints is meant
+// to restart.
 func (r *Request) StartsOnce() bool {
 	choosesOther := r.Sets("on_stop", "checkpoint_every", "checkpoint_files") && r.Set["on_stop"] != string(task.OnStopFail)
 	return r.StandsIn() && !choosesOther
 }
 
-// EndsWithCaller reports whether the job must end if the command is killed. The next command finds a job with an idempotency key again, so
-// that job goes on.
+// EndsWithCaller reports whether the job must end if this command is killed. A job with an idempotency key keeps running, because the next
+// invocation attaches to it again.
 func (r *Request) EndsWithCaller() bool { return r.StartsOnce() && r.Set["idempotency_key"] == "" }
 
-// HasOneAttempt reports whether the output of the job can only be that of one run.
+// HasOneAttempt reports whether the task is neither restarted nor retried, so that all output comes from a single attempt.
 func (r *Request) HasOneAttempt() bool { return r.StartsOnce() && !r.Sets("retry", "retry.attempts") }

@@ -12,35 +12,36 @@ import (
 	"lanjobs/task/spec/runline"
 )
 
-// ParseShown returns the request for a line that a schedule shows. hidden has the values of --set that such a line leaves out, by their keys.
+// ParseShown parses the command line that a schedule displays. hidden has the values of --set that the display leaves out, by key.
 func ParseShown(text string, hidden map[string]string, env Environment) (*Request, error) {
 	words, err := runline.Split(text)
 	if err != nil {
 		return nil, usage("%v", err)
 	}
-	start := strings.Fields(path)
+	start := strings.Fields(commandPath)
 	if len(words) < len(start) || !slices.Equal(words[:len(start)], start) {
-		return nil, usage("the line must begin with: %s", path)
+		return nil, usage("the line must begin with: %s", commandPath)
 	}
 	sorted, _, err := definition().Sort(words[len(start):])
 	if err != nil {
 		return nil, usage("%v", err)
 	}
-	l := lineOf(sorted, env)
-	for i, f := range l.flags {
+	inv := parseInvocation(sorted, env)
+	for i, f := range inv.flags {
 		value, isStored := hidden[f.Value]
 		if f.Name == "set" && isStored {
-			l.flags[i] = setFlag(f.Value, value)
+			inv.flags[i] = setFlag(f.Value, value)
 		}
 	}
-	r, err := parseStored(argsOf(l.flags, l.operands), env)
+	r, err := parseStored(formatArgs(inv.flags, inv.operands), env)
 	if err == nil && r.Schedule == nil {
 		return nil, usage("the line has no --schedule. Add it again.")
 	}
 	return r, err
 }
 
-// parseStored is Parse for the line of a schedule. No schedule stores --header, because its runs assume that flag.
+// parseStored is Parse for the arguments of an existing schedule. No schedule stores --header, so it is assumed unless --no-header is
+// given.
 func parseStored(args []string, env Environment) (*Request, error) {
 	env.IsStored = true
 	r, err := Parse(args, env)
@@ -51,31 +52,31 @@ func parseStored(args []string, env Environment) (*Request, error) {
 	return r, nil
 }
 
-// Change says what becomes different in a line. What is empty stays.
+// Change describes an edit of a schedule's command line. Empty fields change nothing.
 type Change struct {
 	When, On, Name string
 	Set            map[string]string
 	Workdir        string
 }
 
-// With returns the request for a stored line with a change.
+// With returns a new request with the change applied. r must come from a schedule.
 func (r *Request) With(c Change) (*Request, error) {
-	flags := r.line.withValues()
+	flags := r.invocation.resolvedFlags()
 	if c.On != "" {
 		flags = withoutMachines(flags)
 	}
-	flags = withSet(flags, r.line.set, c.Set)
+	flags = withSet(flags, r.invocation.set, c.Set)
 	for _, f := range []task.KV{{Name: "schedule", Value: c.When}, {Name: "on", Value: c.On}, {Name: "name", Value: c.Name}, {Name: "workdir", Value: c.Workdir}} {
 		if f.Value != "" {
 			flags = withFlag(flags, f)
 		}
 	}
-	return parseStored(argsOf(flags, r.line.operands), r.line.env)
+	return parseStored(formatArgs(flags, r.invocation.operands), r.invocation.env)
 }
 
-// withFlag puts a flag in the place of those that set the same, or else at the end.
+// withFlag replaces the flags that have the same settingOf with flag, or appends flag if there are none.
 func withFlag(flags []task.KV, flag task.KV) []task.KV {
-	setsTheSame := func(f task.KV) bool { return subjectOf(f) == subjectOf(flag) }
+	setsTheSame := func(f task.KV) bool { return settingOf(f) == settingOf(flag) }
 	at := slices.IndexFunc(flags, setsTheSame)
 	if at < 0 {
 		return append(flags, flag)
@@ -83,24 +84,25 @@ func withFlag(flags []task.KV, flag task.KV) []task.KV {
 	return slices.Insert(slices.DeleteFunc(flags, setsTheSame), at, flag)
 }
 
-// subjectOf names what a flag sets. It is the same for --workdir and --set workdir.
-func subjectOf(f task.KV) string {
-	key := keyOf(f)
+// settingOf returns a key for the setting that a flag controls. It is the same for --workdir and --set workdir.
+func settingOf(f task.KV) string {
+	key := setKey(f)
 	switch {
 	case key == "":
 		return f.Name
-	case flagKeys[key] != "" && key != "name":
-		return flagKeys[key]
+	case flagByKey[key] != "" && key != "name":
+		return flagByKey[key]
 	}
 	return "set " + key
 }
 
-// withSet adds values of --set to flags that have the earlier ones. Of an earlier map, only the entries that are given again go.
-func withSet(flags []task.KV, earlier, given map[string]string) []task.KV {
-	set := jobfile.Remaining(earlier, given)
-	maps.Copy(set, given)
+// withSet returns flags with the --set values of updates merged in. earlier has the --set values that flags has now. A map in earlier loses
+// only the entries that updates sets again.
+func withSet(flags []task.KV, earlier, updates map[string]string) []task.KV {
+	set := jobfile.Remaining(earlier, updates)
+	maps.Copy(set, updates)
 	flags = slices.DeleteFunc(flags, func(f task.KV) bool {
-		_, stays := set[keyOf(f)]
+		_, stays := set[setKey(f)]
 		return f.Name == "set" && !stays
 	})
 	for _, key := range slices.Sorted(maps.Keys(set)) {
@@ -109,7 +111,7 @@ func withSet(flags []task.KV, earlier, given map[string]string) []task.KV {
 	return flags
 }
 
-// withoutMachines removes what chooses machines by their names. Other conditions of --require stay.
+// withoutMachines removes --here, --all and the conditions of --require that name a machine.
 func withoutMachines(flags []task.KV) (rest []task.KV) {
 	for _, f := range flags {
 		if f.Name == "require" {
@@ -123,12 +125,12 @@ func withoutMachines(flags []task.KV) (rest []task.KV) {
 	return rest
 }
 
-// HasSameRuns reports whether two lines differ at most in the times and the name of their schedules.
+// HasSameRuns reports whether two requests differ at most in the times and names of their schedules.
 func (r *Request) HasSameRuns(other *Request) bool {
-	return slices.Equal(r.runFlags(""), other.runFlags("")) && slices.Equal(r.line.operands, other.line.operands)
+	return slices.Equal(r.runFlags(""), other.runFlags("")) && slices.Equal(r.invocation.operands, other.invocation.operands)
 }
 
-// IsWorkOf reports whether the line that a schedule shows has the same command or job file.
+// IsWorkOf reports whether a schedule's command line has the same operands as r: the same command or job file.
 func (r *Request) IsWorkOf(shown string) bool {
-	return strings.HasSuffix(shown, " "+runline.Join(r.line.operands))
+	return strings.HasSuffix(shown, " "+runline.Join(r.invocation.operands))
 }

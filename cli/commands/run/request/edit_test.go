@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestChangeOfAShownLine(t *testing.T) {
+func TestChangeOfAStoredCommandLine(t *testing.T) {
 	const shown = "lanjobs run --schedule 5m --set env.TOKEN --set 'retry={attempts: 2, max: 1h}' --require 'node in (a,b),ssd' --image old -- x --on y"
 	r, err := ParseShown(shown, map[string]string{"env.TOKEN": "secret"}, Environment{Dir: "/work", Getenv: func(string) string { return "of this shell" }})
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"lanjobs/cli/command"
 )
 
-// flagMeanings says what each flag changes in the request of a line, which has only the flags that it needs.
+// flagMeanings says what each flag changes in the request of an invocation that has only the flags that it needs.
 var flagMeanings = []struct {
-	flag, line string
-	change     func(*Request)
+	flag, invocation string
+	change           func(*Request)
 }{
 	{"--each *.a", "-- x", func(r *Request) { r.List = List{Repeat: EachFile, Sources: []string{"*.a"}} }},
 	{"--lines list", "-- x", func(r *Request) { r.List = List{Repeat: EachLine, Sources: []string{"list"}} }},
@@ -75,15 +75,15 @@ var flagMeanings = []struct {
 	{"--attach", "job.yaml", func(r *Request) { r.Attach = command.Attached }},
 }
 
-func mustMean(t *testing.T, line string, want Request) {
+func mustMean(t *testing.T, invocation string, want Request) {
 	t.Helper()
-	got := meaning(typeLine(t, line))
+	got := meaning(parseTyped(t, invocation))
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%s:\n got %+v\nwant %+v", line, got, want)
+		t.Errorf("%s:\n got %+v\nwant %+v", invocation, got, want)
 	}
 }
 
-func TestALineWithoutFlagsSetsNoOtherField(t *testing.T) {
+func TestAnInvocationWithoutFlagsSetsNoOtherField(t *testing.T) {
 	mustMean(t, "-- x y", Request{Dir: typedAt.Dir, Command: []string{"x", "y"}, Operands: []string{}, Set: map[string]string{}})
 	mustMean(t, "job.yaml n=1", Request{Dir: typedAt.Dir, Operands: []string{"job.yaml", "n=1"}, Set: map[string]string{}})
 }
@@ -91,9 +91,9 @@ func TestALineWithoutFlagsSetsNoOtherField(t *testing.T) {
 func TestEveryFlagSetsItsOwnField(t *testing.T) {
 	untested := slices.Clone(flags)
 	for _, c := range flagMeanings {
-		want := meaning(typeLine(t, c.line))
+		want := meaning(parseTyped(t, c.invocation))
 		c.change(&want)
-		mustMean(t, c.flag+" "+c.line, want)
+		mustMean(t, c.flag+" "+c.invocation, want)
 		untested = slices.DeleteFunc(untested, func(f command.Flag) bool { return "--"+f.Name == strings.Fields(c.flag)[0] })
 	}
 	for _, f := range untested {
@@ -121,6 +121,6 @@ func TestShortFlagsAndKeysMeanTheirFlags(t *testing.T) {
 		"--set resources.gpu=2":             "--gpu 2",
 		"--set resources.gpu_memory=6Gi":    "--gpu-memory 6Gi",
 	} {
-		mustMean(t, other+" -- x", meaning(typeLine(t, flag+" -- x")))
+		mustMean(t, other+" -- x", meaning(parseTyped(t, flag+" -- x")))
 	}
 }

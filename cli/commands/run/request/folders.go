@@ -10,8 +10,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// checkResultFolders refuses a folder among the reports, with the slash that the Tab key adds.
-func (r *Request) checkResultFolders() error {
+// checkReportPatterns refuses a --reports pattern that ends with a slash, as tab completion leaves it: reports must be files.
+func (r *Request) checkReportPatterns() error {
 	i := slices.IndexFunc(r.Results.Reports, func(pattern string) bool { return strings.HasSuffix(pattern, "/") && !names.IsAbsolute(pattern) })
 	if i < 0 {
 		return nil

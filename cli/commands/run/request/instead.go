@@ -2,8 +2,8 @@ package request
 
 import "lanjobs/cli/command"
 
-// instead tells people who type a flag of another tool how to write it here.
-var instead = map[string]string{
+// foreignFlagHints maps a flag of another tool to the advice on how to write it here.
+var foreignFlagHints = map[string]string{
 	"retries":  "Write: --set retry.attempts=3",
 	"retry":    "Write: --set retry.attempts=3",
 	"attempts": "Write: --set retry.attempts=3",

@@ -8,15 +8,15 @@ import (
 	"lanjobs/cli/command"
 )
 
-// flagKeys are the keys of a job file that a flag with one value writes. --set KEY=VALUE then means that flag.
-var flagKeys = map[string]string{
+// flagByKey maps a job file key to the single-valued flag that sets it. --set KEY=VALUE is then an alias for that flag.
+var flagByKey = map[string]string{
 	"name": "name", "workdir": "workdir", "setup": "setup", "image": "image", "parallelism": "jobs", "broadcast": "all",
 	"shards.count": "shards", "shards.lines": "lines", "shards.csv": "csv", "shards.size": "size", "shards.colsep": "colsep",
 	"resources.gpu": "gpu", "resources.gpu_memory": "gpu-memory",
 }
 
-// listKeys are the keys that take a list or a map, with the flags that write them too.
-var listKeys = map[string][]string{
+// conflictingFlags maps a job file key that takes a list or map to the flags that also set it.
+var conflictingFlags = map[string][]string{
 	"files": {"files"}, "results": {"results"}, "optional_results": {"optional-results"}, "reports": {"reports"}, "setup_files": {"setup-files"},
 	"placement.require": {"require", "on", "here"}, "placement": {"require", "on", "here"}, "resources": {"gpu", "gpu-memory"},
 	"shards": listFlags, "shards.files": listFlags, "shards.items": listFlags, "shards.range": listFlags, "shards.header": {"header", "no-header"},
@@ -25,11 +25,12 @@ var listKeys = map[string][]string{
 
 var listFlags = []string{"shards", "each", "lines", "csv", "pipe", "stdin"}
 
-// takeKeys returns the flags of a command with those that keys of --set stand for, and the other keys.
-func takeKeys(typed given, set map[string]string) (given, map[string]string, error) {
+// resolveSetAliases converts each --set that is an alias for a flag into that flag. It returns the new flags and the remaining --set
+// values.
+func resolveSetAliases(typed flagValues, set map[string]string) (flagValues, map[string]string, error) {
 	g, rest := maps.Clone(typed), maps.Clone(set)
 	for _, key := range slices.Sorted(maps.Keys(set)) {
-		flag, value := flagKeys[key], set[key]
+		flag, value := flagByKey[key], set[key]
 		namesOnlyTheJob := key == "name" && g.has("name") && g.has("schedule") // --name then names the schedule
 		if namesOnlyTheJob {
 			continue
@@ -49,9 +50,9 @@ func takeKeys(typed given, set map[string]string) (given, map[string]string, err
 	return g, rest, nil
 }
 
-// checkKey returns an error if a command with these flags cannot have a key of --set.
-func checkKey(g given, key string) error {
-	for _, same := range append([]string{flagKeys[key]}, listKeys[key]...) {
+// checkKey returns an error if --set key conflicts with one of the flags, or with having a command.
+func checkKey(g flagValues, key string) error {
+	for _, same := range append([]string{flagByKey[key]}, conflictingFlags[key]...) {
 		if g.has(same) {
 			return usage("--set %s and --%s cannot be used together: both set %[1]s", key, same)
 		}
@@ -65,10 +66,10 @@ func checkKey(g given, key string) error {
 	return nil
 }
 
-// isWithin reports whether a key of --set is outer, or a key inside it.
+// isWithin reports whether a dotted key equals outer, or is nested in it.
 func isWithin(key, outer string) bool { return strings.HasPrefix(key+".", outer+".") }
 
-// SetsWithin reports whether --set has one of the keys, or a key inside one.
+// SetsWithin reports whether --set has one of the outer keys, or a key nested in one of them.
 func (r *Request) SetsWithin(outer ...string) bool {
 	for key := range r.Set {
 		if slices.ContainsFunc(outer, func(o string) bool { return isWithin(key, o) }) {

@@ -11,14 +11,14 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// typedAt is the environment of the person who types a line. A launcher has none of its variables.
+// typedAt is the environment of the user who types a command. A launcher has none of its variables.
 var (
 	typedAt = Environment{Dir: "/home/anna", GOOS: "linux", Getenv: func(name string) string { return "value of " + name }}
 	runAt   = Environment{Dir: "/home/anna", GOOS: "linux", Getenv: func(string) string { return "" }}
 )
 
-// typeLine returns the request of a line as the program reads it. Words are divided by spaces, and ~ stands for a space in a word.
-func typeLine(t *testing.T, text string) *Request {
+// parseTyped returns the request for typed arguments. Words are divided by spaces, and ~ stands for a space in a word.
+func parseTyped(t *testing.T, text string) *Request {
 	t.Helper()
 	words := strings.Fields(text)
 	for i := range words {
@@ -37,13 +37,13 @@ func typeWords(words []string) (*Request, error) {
 		return nil, err
 	}
 	sorted, _ = definition().JoinRepeats(sorted)
-	return read(sorted, typedAt)
+	return parseSorted(sorted, typedAt)
 }
 
-// meaning returns a request without the spelling of its line.
+// meaning returns a request without the spelling of its invocation.
 func meaning(r *Request) Request {
 	m := *r
-	m.line = line{}
+	m.invocation = invocation{}
 	return m
 }
 
@@ -89,7 +89,7 @@ func randomLine(random *rand.Rand) (words []string) {
 	return append(words, ends[random.IntN(len(ends))]...)
 }
 
-// Args repeats the words of the line. So this shows that they mean the same without the person's variables, and not what they mean:
+// Args repeats the typed arguments. So this shows that they mean the same without the person's variables, and not what they mean:
 // flags_test.go does that.
 func TestParsingTheArgumentsOfARequestGivesTheSameRequest(t *testing.T) {
 	tier.Slow(t)
@@ -117,7 +117,7 @@ func TestParsingTheArgumentsOfARequestGivesTheSameRequest(t *testing.T) {
 		}
 	}
 	if valid < 2000 || scheduled < 50 {
-		t.Errorf("only %d lines were valid, and %d of them need a launcher", valid, scheduled)
+		t.Errorf("only %d invocations were valid, and %d of them need a launcher", valid, scheduled)
 	}
 }
 

@@ -8,13 +8,15 @@ func (r *Request) MeansOwnFolder() bool {
 	return r.Place.Here || r.InCurrentFolder() && !meansTheirFolder
 }
 
-// IsStored reports whether the request comes from a schedule. Its author has made the choices that a new request is asked for.
-func (r *Request) IsStored() bool { return r.line.env.IsStored }
+// IsStored reports whether the request comes from an existing schedule. Such a request is exempt from the choices that a new invocation
+// must make.
+func (r *Request) IsStored() bool { return r.invocation.env.IsStored }
 
 // StoredMachines returns Environment.StoredMachines.
-func (r *Request) StoredMachines() []string { return r.line.env.StoredMachines }
+func (r *Request) StoredMachines() []string { return r.invocation.env.StoredMachines }
 
-// readPlace sets the fields that follow from several flags together.
+// readPlace validates and applies --anywhere, which means an empty workdir, and --sync --here, with which --files are compared but not
+// sent.
 func (r *Request) readPlace() error {
 	p := &r.Place
 	switch {

@@ -12,13 +12,13 @@ import (
 	"lanjobs/task/text/duration"
 )
 
-// Schedule says when a line is repeated.
+// Schedule says when an invocation is repeated.
 type Schedule struct {
 	Keys map[string]string // the keys of a job file, such as schedule.cron
 }
 
-// namesSchedule reports whether a flag beside --schedule describes the schedule and not the job.
-func namesSchedule(flag string) bool { return flag == "schedule" || flag == "name" }
+// isScheduleFlag reports whether a flag, when given with --schedule, describes the schedule and not the job.
+func isScheduleFlag(flag string) bool { return flag == "schedule" || flag == "name" }
 
 // timeKeys are the keys of a job file that say when it runs.
 var timeKeys = []string{"schedule", "schedule.cron", "schedule.every", "schedule.at", "schedule.after"}
@@ -49,23 +49,25 @@ func readSchedule(when string, set map[string]string) (*Schedule, map[string]str
 	return &Schedule{Keys: keys}, rest, nil
 }
 
-// isSingle reports whether the line is one command, or one on each machine.
-func (r *Request) isSingle() bool {
+// isSingleCommand reports whether the request is a command without a list or shards. With --all, it runs once on each machine.
+func (r *Request) isSingleCommand() bool {
 	repeats := r.List.Repeat == NTimes || r.List.Repeat.HasList() || r.SetsWithin("shards")
 	return r.IsCommand() && !repeats
 }
 
-// MovesFiles reports whether a run of the line may read files in the current folder to send them, or write results there.
+// MovesFiles reports whether a run may upload files from the current folder, or deliver results there.
 func (r *Request) MovesFiles() bool {
 	return !r.IsCommand() || r.SendsFiles() || r.SetsWithin("files", "results", "optional_results", "reports", "setup_files")
 }
 
-// NeedsLauncher reports whether each run of a schedule must read the line again, on this machine (task/launcher.go).
-func (r *Request) NeedsLauncher() bool { return !r.isSingle() || r.MovesFiles() || r.Results.Sync }
+// NeedsLauncher reports whether each run of a schedule must parse the command line again, on this machine (task/launcher.go).
+func (r *Request) NeedsLauncher() bool {
+	return !r.isSingleCommand() || r.MovesFiles() || r.Results.Sync
+}
 
-// StaysHere reports whether a schedule keeps its command on this machine, as cron does.
+// StaysHere reports whether a schedule pins its command to this machine, as cron does.
 func (r *Request) StaysHere() bool {
-	if !r.isSingle() || r.NamesMachines() || r.Place.Anywhere {
+	if !r.isSingleCommand() || r.NamesMachines() || r.Place.Anywhere {
 		return false
 	}
 	if !r.Sets("placement") {
@@ -78,7 +80,7 @@ func (r *Request) StaysHere() bool {
 
 // EachRun returns the request that the launcher of a schedule carries out at each run. machine is the name of this machine.
 func (r *Request) EachRun(machine string) (*Request, error) {
-	each, err := Parse(argsOf(r.runFlags(machine), r.line.operands), r.line.env)
+	each, err := Parse(formatArgs(r.runFlags(machine), r.invocation.operands), r.invocation.env)
 	if err != nil {
 		return nil, err
 	}
@@ -88,30 +90,30 @@ func (r *Request) EachRun(machine string) (*Request, error) {
 
 // ScheduledJob returns the request that submits a schedule without a launcher. when has the keys of the schedule.
 func (r *Request) ScheduledJob(machine string, when map[string]string) (*Request, error) {
-	job := slices.DeleteFunc(r.runFlags(machine), func(f task.KV) bool { return f.Name == "keep-order" || keyOf(f) == "name" })
+	job := slices.DeleteFunc(r.runFlags(machine), func(f task.KV) bool { return f.Name == "keep-order" || setKey(f) == "name" })
 	job = append(job, task.KV{Name: "name", Value: r.ScheduleName(machine)}, task.KV{Name: "detach", Value: "true"})
 	for _, key := range slices.Sorted(maps.Keys(when)) {
 		job = append(job, setFlag(key, when[key]))
 	}
-	return Parse(argsOf(job, r.line.operands), r.line.env)
+	return Parse(formatArgs(job, r.invocation.operands), r.invocation.env)
 }
 
 // runFlags returns the flags for one run of a schedule. Schedules store them, so their order must stay as it is.
 func (r *Request) runFlags(machine string) (run []task.KV) {
-	if r.isSingle() && !r.choosesSlot() {
+	if r.isSingleCommand() && !r.choosesSlot() {
 		run = append(run, setFlag("resources.slot", "false"))
 	}
 	if r.StaysHere() {
 		run = append(run, task.KV{Name: "on", Value: machine})
 	}
-	mayGetMachine := r.isSingle() && !r.NamesMachines()
-	for _, f := range lasting(r.line.withValues()) {
-		switch key := keyOf(f); {
-		case namesSchedule(f.Name), isWithin(key, "schedule"):
+	mayGetMachine := r.isSingleCommand() && !r.NamesMachines()
+	for _, f := range persistentFlags(r.invocation.resolvedFlags()) {
+		switch key := setKey(f); {
+		case isScheduleFlag(f.Name), isWithin(key, "schedule"):
 		case f.Name == "anywhere" && r.Place.Anywhere: // a node of 0.13.0 knows only this spelling
 			run = append(run, task.KV{Name: "workdir"})
 		case key == "placement" && mayGetMachine: // as a whole it cannot be used with --on
-			run = append(run, r.entryByEntry(key)...)
+			run = append(run, r.flattenSet(key)...)
 		default:
 			run = append(run, f)
 		}
@@ -119,7 +121,7 @@ func (r *Request) runFlags(machine string) (run []task.KV) {
 	return run
 }
 
-// choosesSlot reports whether --set would contradict resources.slot=false, or has that key itself.
+// choosesSlot reports whether --set already decides resources.slot, so that runFlags must not add resources.slot=false.
 func (r *Request) choosesSlot() bool {
 	if r.Sets("resources.slot") {
 		return true
@@ -133,8 +135,8 @@ func (r *Request) choosesSlot() bool {
 	return takesSlot || len(entries) == 0 // {} replaces the whole map
 }
 
-// entryByEntry returns the --set of a key as one flag for each entry of its map. Any other value stays whole.
-func (r *Request) entryByEntry(key string) (set []task.KV) {
+// flattenSet splits --set KEY=MAP into one --set for each entry of the map. Any other value stays one flag.
+func (r *Request) flattenSet(key string) (set []task.KV) {
 	entries, isMap := jobfile.SetEntries(key, r.Set[key])
 	if !isMap {
 		return []task.KV{setFlag(key, r.Set[key])}
@@ -145,7 +147,7 @@ func (r *Request) entryByEntry(key string) (set []task.KV) {
 	return set
 }
 
-// SyncsRows reports whether the line has --sync and a command, but no list of files.
+// SyncsRows reports whether the request is a command with --sync whose items, if it has any, are not files.
 func (r *Request) SyncsRows() bool {
 	return r.Results.Sync && r.IsCommand() && r.List.Repeat != EachFile
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Schedules store these texts. Other ones would make a second schedule of a line that is typed again. They are those of version 0.6.0.
+// Schedules store these texts. Other ones would make a second schedule of a command that is typed again. They are those of version 0.6.0.
 func TestNamesAndArgumentsOfSchedulesNeverChange(t *testing.T) {
 	for _, c := range []struct{ typed, name, shown, stored string }{
 		{
@@ -40,7 +40,7 @@ func TestNamesAndArgumentsOfSchedulesNeverChange(t *testing.T) {
 			"video Videos crf=28",
 		},
 	} {
-		r := typeLine(t, c.typed)
+		r := parseTyped(t, c.typed)
 		each, err := r.EachRun("mini")
 		if err != nil {
 			t.Fatal(err)
@@ -64,7 +64,7 @@ func TestAScheduleShowsOnlyValuesThatAreNoSecrets(t *testing.T) {
 		"env.DATABASE=pg://anna:x@nas/a": "env.DATABASE",
 		"stages.a.env={A:~x}":            "stages.a.env",
 	} {
-		got := typeLine(t, "--schedule 1h --set "+set+" job.yaml").ScheduleLine()
+		got := parseTyped(t, "--schedule 1h --set "+set+" job.yaml").ScheduleLine()
 		if got != "lanjobs run --schedule 1h --set "+want+" job.yaml" {
 			t.Errorf("--set %s: %s", set, got)
 		}
@@ -79,7 +79,7 @@ func TestOnlyAFallbackNameIsNameless(t *testing.T) {
 		"-- ./backup.sh":          false,
 		"-- node 备份.js":           false,
 	} {
-		if got := typeLine(t, "--schedule 1h "+typed).IsNameless(); got != want {
+		if got := parseTyped(t, "--schedule 1h "+typed).IsNameless(); got != want {
 			t.Errorf("%s: %t", typed, got)
 		}
 	}
@@ -87,7 +87,7 @@ func TestOnlyAFallbackNameIsNameless(t *testing.T) {
 
 func TestOnlyNoHeaderCountsInTheNameOfASchedule(t *testing.T) {
 	nameWith := func(flag string) string {
-		return typeLine(t, "--schedule 1h --csv t.csv "+flag+" -- x").ScheduleName("mini")
+		return parseTyped(t, "--schedule 1h --csv t.csv "+flag+" -- x").ScheduleName("mini")
 	}
 	if plain, header, data := nameWith(""), nameWith("--header"), nameWith("--no-header"); header != plain || data == plain {
 		t.Errorf("got the names %s, %s and %s, want only the last to differ", plain, header, data)

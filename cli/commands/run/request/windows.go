@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// useSlashes turns the Windows paths in a request into patterns.
+// useSlashes converts the backslashes of Windows paths to slashes in all glob patterns of the request.
 func (r *Request) useSlashes() {
 	lists := [][]string{r.Files.Patterns, r.Results.Required, r.Results.Optional, r.Results.Reports, r.Needs.SetupFiles}
 	if r.List.Repeat == EachFile {
@@ -23,8 +23,9 @@ func (r *Request) useSlashes() {
 // brackets.
 var withSlashes = strings.NewReplacer(`\[`, `\[`, `\]`, `\]`, `\`, "/")
 
-// lostBraces reports whether PowerShell has replaced braces in a command by the flags with which it passes a script to another PowerShell.
-func lostBraces(words []string) bool {
+// powerShellAteBraces reports whether PowerShell has taken an unquoted {} for a script block, and replaced it with -encodedCommand and
+// related flags.
+func powerShellAteBraces(words []string) bool {
 	program := strings.TrimSuffix(strings.ToLower(filepath.Base(words[0])), ".exe")
 	return program != "pwsh" && program != "powershell" &&
 		slices.Contains(words, "-encodedCommand") && slices.Contains(words, "-inputFormat") && slices.Contains(words, "-outputFormat")

@@ -21,18 +21,18 @@ func TestWindowsPathsBecomePatterns(t *testing.T) {
 func TestPowerShellKeepsOnlyQuotedPlaceholders(t *testing.T) {
 	tier.Medium(t)
 	systemtest.NeedUnixPrograms(t, "pwsh", "printf")
-	words := func(line string) []string {
-		out, err := exec.Command("pwsh", "-NoProfile", "-Command", `& (Get-Command printf -CommandType Application)[0] '%s\n' `+line).Output()
+	words := func(invocation string) []string {
+		out, err := exec.Command("pwsh", "-NoProfile", "-Command", `& (Get-Command printf -CommandType Application)[0] '%s\n' `+invocation).Output()
 		if err != nil {
 			t.Fatal(err)
 		}
 		return strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
 	}
-	if got := words(`--each "in/*.mov" -- ffmpeg -i {} ./{/.}.mp4`); !lostBraces(got) {
+	if got := words(`--each "in/*.mov" -- ffmpeg -i {} ./{/.}.mp4`); !powerShellAteBraces(got) {
 		t.Errorf("without quotes: %q", got)
 	}
 	got := words(`--each "in/*.mov" -- ffmpeg -i "{}" "./{/.}.mp4"`)
-	if !slices.Equal(got, []string{"--each", "in/*.mov", "--", "ffmpeg", "-i", "{}", "./{/.}.mp4"}) || lostBraces(got) {
+	if !slices.Equal(got, []string{"--each", "in/*.mov", "--", "ffmpeg", "-i", "{}", "./{/.}.mp4"}) || powerShellAteBraces(got) {
 		t.Errorf("with quotes: %q", got)
 	}
 }
