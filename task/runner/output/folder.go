@@ -20,6 +20,8 @@ type Folder struct {
 
 	disk   sync.Mutex // held while a pack is read or changed
 	recent []*pack    // the packs that were used last, the newest first
+
+	bookmarks bookmarks
 }
 
 // recentPacks is how many packs stay in memory. The writer and each reader move through the packs in order, so a few are enough.

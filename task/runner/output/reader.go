@@ -165,7 +165,7 @@ func (f *Folder) CopyTo(w io.Writer, x task.ExecutionID) error {
 		return nil
 	}
 	for i := range segments {
-		if err := eachRecord(&segments[i], streamBoth, copyRecord); err != nil {
+		if err := eachRecord(&segments[i], segments[i].beginning(), streamBoth, copyRecord); err != nil {
 			return err
 		}
 	}
@@ -181,8 +181,16 @@ type logCopy struct {
 
 // segment copies output from one log file. full reports whether the size limit was reached before the end of the file.
 func (c *logCopy) segment(seg *segment) (full bool, err error) {
-	pos := seg.start[c.stream]
-	err = eachRecord(seg, c.stream, func(r *bufio.Reader, n int64) error {
+	from := seg.seek(c.stream, c.piece.Next)
+	if at := from.lastByte[c.stream]; at > 0 {
+		var last [1]byte
+		if _, err := seg.file.ReadAt(last[:], at); err != nil {
+			return false, err
+		}
+		c.piece.midLine = last[0] != '\n'
+	}
+	pos := from.offsets[c.stream]
+	err = eachRecord(seg, from, c.stream, func(r *bufio.Reader, n int64) error {
 		skip := min(max(c.piece.Next-pos, 0), n)
 		if skip > 0 {
 			if _, err := r.Discard(int(skip - 1)); err != nil {
@@ -229,12 +237,15 @@ func (c *logCopy) markAt(place int, offset, at int64) {
 // readers has the buffers for reading logs. Most logs are far smaller than a buffer.
 var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 64<<10) }}
 
-// eachRecord calls use for every complete record of a stream, and keeps seg.time and seg.ended up to date. use must read or discard exactly
-// the next n bytes of r. The end of the file ends the loop without an error, also in the middle of a record.
-func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error) error {
+// eachRecord calls use for every complete record of a stream from a bookmark on, and keeps seg.time and seg.ended up to date. use must read
+// or discard exactly the next n bytes of r. The end of the file ends the loop without an error, also in the middle of a record.
+func eachRecord(seg *segment, from bookmark, s Stream, use func(r *bufio.Reader, n int64) error) error {
 	r := readers.Get().(*bufio.Reader)
 	defer readers.Put(r)
-	r.Reset(seg.file)
+	rest := io.NewSectionReader(seg.file, from.at, math.MaxInt64-from.at)
+	r.Reset(rest)
+	seg.time = from.time
+	here := from
 	for {
 		kind, err := r.ReadByte()
 		var n uint64
@@ -245,6 +256,7 @@ func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error
 		case err != nil:
 		case Stream(kind) == markTime || Stream(kind) == markEnd:
 			seg.time, seg.ended = int64(n), Stream(kind) == markEnd
+			continue // no bookmark here: the writer takes a timestamp back if the disk refuses the output behind it
 		case s == streamBoth || s == Stream(kind):
 			err = use(r, int64(n))
 		default:
@@ -255,6 +267,14 @@ func eachRecord(seg *segment, s Stream, use func(r *bufio.Reader, n int64) error
 		}
 		if err != nil {
 			return err
+		}
+		buffered, _ := rest.Seek(0, io.SeekCurrent) // cannot fail
+		end := from.at + buffered - int64(r.Buffered())
+		isBookmarkDue := end/bookmarkEvery > here.at/bookmarkEvery
+		here.pass(Stream(kind), int64(n), end)
+		if isBookmarkDue && seg.bookmarks != nil {
+			here.time = seg.time
+			seg.bookmarks.add(seg.id, here)
 		}
 	}
 }

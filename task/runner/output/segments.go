@@ -23,6 +23,9 @@ type segment struct {
 	start [3]int64
 	time  int64 // timestamp of the log record that was read last
 	ended bool  // the record that marks the end of the log was read
+
+	id        fileID
+	bookmarks *bookmarks // nil for a short log
 }
 
 // segmentFile is a file on the disk, or a short log.
@@ -53,6 +56,11 @@ func (f *Folder) openSegments(x task.ExecutionID) ([]segment, error) {
 	for try := 0; ; try++ {
 		segments, err := openSlots(f.Dir, x)
 		if err != nil || try > logRing || !missesFile(segments) {
+			for i := range segments {
+				seg := &segments[i]
+				seg.id = fileID{execution: x, seq: seg.seq, start: seg.start, began: seg.time}
+				seg.bookmarks = &f.bookmarks
+			}
 			return segments, err
 		}
 		closeSegments(segments)

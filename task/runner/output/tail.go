@@ -18,17 +18,18 @@ func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 		i--
 	}
 	last := segments[i] // copy the struct, because eachRecord changes its fields
-	end := last.start[s]
-	err := eachRecord(&last, s, func(r *bufio.Reader, n int64) error {
+	from := last.seek(s, before)
+	end := from.offsets[s]
+	err := eachRecord(&last, from, s, func(r *bufio.Reader, n int64) error {
+		if end >= before {
+			return io.EOF
+		}
 		_, err := r.Discard(int(n))
 		if err == nil {
 			end += n
 		}
 		return err
 	})
-	if err == nil {
-		_, err = last.file.Seek(int64(logHeader), io.SeekStart)
-	}
 	return min(end, before), err
 }
 
