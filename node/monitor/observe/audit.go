@@ -66,6 +66,8 @@ type Audit struct {
 	wake    chan struct{} // wakes Run when events are queued
 	written async.Signal  // wakes readers when there are new lines
 
+	searched searched
+
 	mu     sync.Mutex // protects the queue
 	room   *sync.Cond
 	queue  [][]task.Event

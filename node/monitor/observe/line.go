@@ -34,6 +34,30 @@ func scanBlocks(f *os.File, offset int64) *bufio.Scanner {
 	return s
 }
 
+// startAt returns the offset of a line in an audit file, shortly before the first event after a position. It is a binary search, so that a
+// client that polls for new events does not make the node read the old ones each time.
+func startAt(f *os.File, s span, after Position) (low int64) {
+	info, err := f.Stat()
+	if err != nil {
+		return 0
+	}
+	const step = 4 << 10
+	r := bufio.NewReaderSize(nil, step)
+	for high := info.Size(); high-low > step; {
+		middle := (low + high) / 2
+		r.Reset(io.NewSectionReader(f, middle, high-middle))
+		partial, _ := r.ReadBytes('\n') // an error shows in the next read
+		line, err := r.ReadBytes('\n')
+		at, ok := s.position(bytes.TrimSuffix(line, []byte("\n")))
+		if err == nil && ok && !after.Less(at) {
+			low = middle + int64(len(partial)+len(line))
+		} else { // also for a damaged line, so that no events are skipped
+			high = middle
+		}
+	}
+	return low
+}
+
 // endAt returns an offset in an audit file after which all events are newer than until. Queries about old jobs can then skip the newer
 // events.
 func endAt(f *os.File, size int64, until time.Time) int64 {
