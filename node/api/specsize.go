@@ -13,7 +13,8 @@ import (
 func checkSpecSize(data []byte) error {
 	switch {
 	case len(data) > task.MaxListBytes:
-		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d MiB with its items", task.MaxListBytes>>20), "")
+		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d MiB with its items, counted as JSON", task.MaxListBytes>>20),
+			"Split the list among several jobs, or use shorter items.")
 	case len(data) > task.MaxSpecBytes && int64(len(data))-itemBytes(data) > task.MaxSpecBytes:
 		return task.NewProblem(task.ErrTooLarge, fmt.Sprintf("the job is larger than %d KiB without its items, or has a list of more than %d items", task.MaxSpecBytes>>10, task.MaxShards), "")
 	}

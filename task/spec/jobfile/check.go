@@ -60,6 +60,9 @@ func (c checker) record(v validate.Violation, paths []string) {
 			return
 		}
 	}
+	if v.IsLimit && c.diags.fromFlags { // only the message is shown
+		v.Fault += ". To stay within the limit, " + v.Suggestion
+	}
 	if len(written) > 0 && v.List != "" {
 		c.diags.refuseEntry(c.places[written[0]], written[0], v.List, v.Fault, v.Suggestion)
 		return

@@ -11,6 +11,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
+	"lanjobs/task/spec/validate"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
 )
@@ -185,8 +186,12 @@ func (a *attacher) matchAll(finder *ownFinder, p *ownPattern, st *task.StageSpec
 			err = errors.New("matches too many files")
 		}
 		if len(needed) > task.MaxFiles {
-			a.refuseOwn(p, fmt.Sprintf("matches more than %d files, which is the limit for a job", task.MaxFiles),
-				"add --sync, which divides a list into several jobs, or put the files into archives, or on a shared folder (workdir)")
+			what := fmt.Sprintf("matches more than %d files, which is the limit for a job", task.MaxFiles)
+			wayOut := validate.WayToSplit(st) + ", or send archives that the command unpacks"
+			if a.o.FromFlags { // only the message is shown
+				what += ". To stay within it, " + wayOut
+			}
+			a.refuseOwn(p, what, wayOut)
 			return ownMatches{}
 		}
 		if err != nil {

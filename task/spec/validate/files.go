@@ -24,12 +24,11 @@ func (c *checker) allFiles(spec *task.Spec) {
 	if inside > task.MaxFilesBytes {
 		c.report(fmt.Sprintf("the files embedded in the job have %d KiB, more than %d", inside>>10, task.MaxFilesBytes>>10), "use "+paste.Command("lanjobs submit")+", which uploads large files separately", "files")
 	}
-	const wayOut = "put them into archives, or on a shared folder (workdir)"
 	switch files, folders := task.CountFiles(all); {
 	case files > task.MaxFiles:
-		c.report(fmt.Sprintf("the job sends %d files, more than %d", files, task.MaxFiles), wayOut, "files", "shards.files")
+		c.reportLimit(fmt.Sprintf("the job sends %d files, more than %d", files, task.MaxFiles), wayToSendFewer(spec), "files", "shards.files")
 	case folders > task.MaxFiles:
-		c.report(fmt.Sprintf("the job sends %d empty folders, more than %d", folders, task.MaxFiles), wayOut, "files", "shards.files")
+		c.reportLimit(fmt.Sprintf("the job sends %d empty folders, more than %d", folders, task.MaxFiles), wayToSendFewer(spec), "files", "shards.files")
 	}
 }
 
@@ -171,7 +170,7 @@ func badPattern(s *task.StageSpec, pattern string) (what, hint string) {
 
 func (c *checker) reports(s *task.StageSpec) {
 	if len(s.Reports) > maxPatterns || len(s.Reports) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.report(fmt.Sprintf("a stage with reports can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", "reports")
+		c.reportLimit(fmt.Sprintf("a stage with reports can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), wayToKeepFewer(s, s.Reports), "reports")
 		return
 	}
 	for i, pattern := range s.Reports {
@@ -201,7 +200,7 @@ func (c *checker) checkpointFiles(s *task.StageSpec) {
 	case len(s.CheckpointFiles) == 0:
 		return
 	case len(s.CheckpointFiles) > maxPatterns || max(s.Shards, len(s.Items)) > task.MaxFiles:
-		c.report(fmt.Sprintf("a stage with checkpoint_files can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", key)
+		c.reportLimit(fmt.Sprintf("a stage with checkpoint_files can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), wayToKeepFewer(s, s.CheckpointFiles), key)
 		return
 	case s.Workdir != "" && s.CheckpointEvery == 0: // or checkpointEvery says so
 		c.report("checkpoint_files and workdir cannot be used together: only files of a private directory can be saved and restored",
@@ -219,7 +218,7 @@ func (c *checker) checkpointFiles(s *task.StageSpec) {
 
 func (c *checker) results(s *task.StageSpec) {
 	if len(s.Results) > maxPatterns || len(s.Results) > 0 && max(s.Shards, len(s.Items)) > task.MaxFiles {
-		c.report(fmt.Sprintf("a stage with results can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), "", "results", "optional_results")
+		c.reportLimit(fmt.Sprintf("a stage with results can have at most %d patterns and %d tasks", maxPatterns, task.MaxFiles), wayToKeepFewer(s, s.Results), "results", "optional_results")
 		return
 	}
 	if len(s.OptionalResults) > len(s.Results) || slices.ContainsFunc(s.OptionalResults, func(pattern string) bool { return !slices.Contains(s.Results, pattern) }) {

@@ -32,6 +32,7 @@ type Violation struct {
 	List       string   // the key of a list of files, if Fault speaks of one of them
 	Fault      string
 	Suggestion string
+	IsLimit    bool // the job is too large; Suggestion then suits a typed command too
 }
 
 // Message says what is wrong.
@@ -89,7 +90,7 @@ func Each(spec *task.Spec, now time.Time, say func(Violation)) {
 	}
 	c.stage = -1
 	if total > task.MaxShards {
-		c.report(fmt.Sprintf("all stages together have more than %d tasks", task.MaxShards), "", "stages")
+		c.reportLimit(fmt.Sprintf("all stages together have more than %d tasks", task.MaxShards), splitTheTasks, "stages")
 	}
 	c.size(spec)
 }
@@ -101,6 +102,11 @@ type checker struct {
 
 func (c *checker) report(message, suggestion string, fields ...string) {
 	c.say(Violation{Stage: c.stage, Fields: fields, Fault: message, Suggestion: suggestion})
+}
+
+// reportLimit reports that a job is too large. The way out must suit a job file and a typed command alike.
+func (c *checker) reportLimit(message, wayOut string, fields ...string) {
+	c.say(Violation{Stage: c.stage, Fields: fields, Fault: message, Suggestion: wayOut, IsLimit: true})
 }
 
 func (c *checker) between(field string, v, low, high int) {
@@ -206,14 +212,16 @@ func (c *checker) size(spec *task.Spec) {
 	case err != nil:
 		c.report("the job cannot be written as JSON: "+err.Error(), "", "source")
 	case len(data) > task.MaxSpecBytes:
-		c.report(fmt.Sprintf("the job has %d KiB with its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), "send fewer files, or an archive", "source")
+		c.reportLimit(fmt.Sprintf("the job has %d KiB with the names of its files, but the limit is %d KiB", len(data)>>10, task.MaxSpecBytes>>10), wayToSendFewer(spec), "source")
 	case items > 0:
 		n := items
 		if items <= task.MaxListBytes {
 			n, _ = spec.JSONSize() // the rest of the spec could be encoded
 		}
 		if n > task.MaxListBytes {
-			c.report(fmt.Sprintf("the job has %d KiB with its items, but the limit is %d MiB", n>>10, task.MaxListBytes>>20), "use fewer or shorter items, or several jobs", "source")
+			const format = "the job has %d KiB with its items, but the limit is %d KiB. It is counted as JSON, which adds 3 bytes to each item, " +
+				"and up to 5 to a character such as & or <"
+			c.reportLimit(fmt.Sprintf(format, (n+1023)>>10, task.MaxListBytes>>10), splitTheList+", or use shorter items", "source")
 		}
 	}
 }

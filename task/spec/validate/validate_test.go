@@ -168,10 +168,10 @@ func TestInvalidSpecsFromClientsAreRefused(t *testing.T) {
 		{`stages[1].command: stage "b": "it's" would become program text for python3`, func(_ *task.Spec, _, b *task.StageSpec) {
 			b.Command, b.Items = []string{"python3", "-c", "print('${LANJOBS_ITEM}')"}, []string{"a b", "it's"}
 		}},
-		{"with its items, but the limit is 32 MiB", func(_ *task.Spec, a, _ *task.StageSpec) {
+		{"with its items, but the limit is 32768 KiB", func(_ *task.Spec, a, _ *task.StageSpec) {
 			a.Items, a.Shards = slices.Repeat([]string{strings.Repeat("i", 100<<10)}, 330), 330
 		}},
-		{"with its items, but the limit is 32 MiB", func(_ *task.Spec, a, _ *task.StageSpec) { // JSON writes each of these with six bytes
+		{"with its items, but the limit is 32768 KiB", func(_ *task.Spec, a, _ *task.StageSpec) { // JSON writes each of these with six bytes
 			a.Items, a.Shards = slices.Repeat([]string{strings.Repeat("<", 100<<10)}, 60), 60
 		}},
 		{"of text, but the limit is 4096 KiB", func(_ *task.Spec, a, _ *task.StageSpec) {
