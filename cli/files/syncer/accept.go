@@ -12,8 +12,8 @@ import (
 // This file implements --accept. The manifest records an accepted result as if a job had delivered its present content. So the acceptance
 // survives a move or a copy of the folder, and ends when the content changes.
 
-// acceptDoubts settles the doubts of the plan's steps and of some orphans, as far as Line.Accept covers them. If a name there covers no doubt, it
-// settles none and returns a usage error.
+// acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names. If one of those names matches no
+// doubt, it clears none and returns a usage error.
 func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 	if len(pl.inv.Accept) == 0 {
 		return nil
@@ -62,7 +62,8 @@ func (pl *planner) resultsInDoubt(s *Step) (paths []string) {
 	return paths
 }
 
-// accept records the results of a step at some manifest paths as whole, and clears what else has caused its doubt.
+// accept records the step's results at paths as if a job had delivered their current content, and clears the stop reason or the source doubt of its
+// entry.
 func (pl *planner) accept(ctx context.Context, s *Step, paths []string) {
 	slices.Sort(paths)
 	asDelivered := func(r snapshot) snapshot {
@@ -84,7 +85,7 @@ func (pl *planner) accept(ctx context.Context, s *Step, paths []string) {
 	pl.manifest.put(e)
 }
 
-// acceptList holds the files and folders of Line.Accept, and notes which of them have covered a doubt.
+// acceptList holds the files and folders of Invocation.Accept, and notes which of them have covered a doubt.
 type acceptList struct {
 	files  []File
 	isUsed map[string]bool // has a key for each of files: its path without links

@@ -51,7 +51,7 @@ func (e *entry) parseJobField(text string) {
 	e.last = attempt{job: task.JobID(job), fence: task.Fence(fence), source: source}
 }
 
-// NoteFence notes the fencing token of the attempt that an item's result or output comes from. Call it before Expect, RecordOutput and Arrived. If an
+// NoteFence notes the fencing token of the attempt that an item's result or output comes from. Call it before Expect, RecordOutput and Commit. If an
 // item gets parts of two attempts, the lower token is kept, so that the later attempt is fetched again in full.
 func (d *Delivery) NoteFence(item string, fence task.Fence) {
 	d.mu.Lock()
@@ -69,17 +69,17 @@ func (d *Delivery) stopAwaiting(item string, e *entry) {
 
 // jobNote is what the manifest stores about a job, so that a later run can tell whether the job's retries are usable.
 type jobNote struct {
-	cacheKey string // Line.Work of its entries
+	cacheKey string // Invocation.CacheKey of its entries
 	inputs   string // the result of jobInputs when the note was made
 	version  string // from Ledger.Versions, at the last comparison; "" before the first
 }
 
-// jobNotePrefix begins the path of the entry that stores a jobNote. That entry has the state stateWork, so no release takes it for a source.
+// jobNotePrefix begins the path of the entry that stores a jobNote. That entry has the state stateMeta, so no release takes it for a source.
 const jobNotePrefix = "job "
 
 // noteOf returns the stored note of a job, and whether there is one.
-func (r *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
-	e := r.lookup(jobNotePrefix+string(job), stateMeta)
+func (m *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
+	e := m.lookup(jobNotePrefix+string(job), stateMeta)
 	if e == nil {
 		return note, false
 	}
@@ -88,16 +88,16 @@ func (r *manifest) noteOf(job task.JobID) (note jobNote, exists bool) {
 }
 
 // putNote stores the note of a job.
-func (r *manifest) putNote(job task.JobID, note jobNote) {
+func (m *manifest) putNote(job task.JobID, note jobNote) {
 	text := strings.Join([]string{note.cacheKey, note.inputs, note.version}, " ")
-	r.put(entry{path: jobNotePrefix + string(job), state: stateMeta, note: text})
+	m.put(entry{path: jobNotePrefix + string(job), state: stateMeta, note: text})
 }
 
 // forgetVersion makes the next checkRetries compare a job again, even if the job has not changed.
-func (r *manifest) forgetVersion(job task.JobID) {
-	if note, _ := r.noteOf(job); note.version != "" {
+func (m *manifest) forgetVersion(job task.JobID) {
+	if note, _ := m.noteOf(job); note.version != "" {
 		note.version = ""
-		r.putNote(job, note)
+		m.putNote(job, note)
 	}
 }
 
@@ -112,8 +112,8 @@ func (e *entry) notedJob() task.JobID {
 	return ""
 }
 
-func (r *manifest) hasJobNotes() bool {
-	for _, e := range r.entries {
+func (m *manifest) hasJobNotes() bool {
+	for _, e := range m.entries {
 		if e.notedJob() != "" {
 			return true
 		}
@@ -124,18 +124,18 @@ func (r *manifest) hasJobNotes() bool {
 // latestJob returns the job that the entry awaits, or else the job of its last attempt, or "".
 func (e *entry) latestJob() task.JobID { return cmp.Or(e.job, e.last.job) }
 
-// maxUnusedNotes bounds the notes of jobs that no entry names. They let hasWorkOf recognise the files of such a job. When there are
+// maxUnusedNotes bounds the notes of jobs that no entry names. They let jobHasKeyOf recognise the files of such a job. When there are
 // more, all are dropped.
 const maxUnusedNotes = 100
 
 // dropUnusedNotes deletes all job notes that no entry refers to, but only if there are more than maxUnusedNotes.
-func (r *manifest) dropUnusedNotes() {
+func (m *manifest) dropUnusedNotes() {
 	isUsed := map[task.JobID]bool{}
-	for _, e := range r.entries {
+	for _, e := range m.entries {
 		isUsed[e.latestJob()] = true
 	}
 	var unused []*entry
-	for _, e := range r.entries {
+	for _, e := range m.entries {
 		if job := e.notedJob(); job != "" && !isUsed[job] {
 			unused = append(unused, e)
 		}
@@ -144,12 +144,12 @@ func (r *manifest) dropUnusedNotes() {
 		return
 	}
 	for _, e := range unused {
-		r.drop(*e)
+		m.drop(*e)
 	}
 }
 
-// noteJob stores a jobNote for a job that has none, so that checkRetries follows the job. work is the entry.work of one of its items. If the ledger
-// cannot describe the job, no note is stored.
+// noteJob stores a jobNote for a job that has none, so that checkRetries follows the job. cacheKey comes from the entry of any of its items. If the
+// ledger cannot describe the job, no note is stored.
 func (r *syncRun) noteJob(ctx context.Context, job task.JobID, cacheKey string) {
 	if _, exists := r.manifest.noteOf(job); exists || r.inv.Ledger == nil {
 		return
@@ -159,10 +159,10 @@ func (r *syncRun) noteJob(ctx context.Context, job task.JobID, cacheKey string) 
 	}
 }
 
-// jobInputs returns a digest of the inputs that all tasks of a job would get now: the job's work in the ledger, and the stamps of the watched files.
-func (l *Invocation) jobInputs(ctx context.Context, job task.JobID) (string, error) {
-	cacheKey, err := l.Ledger.JobDigest(ctx, job)
-	watched := task.Map(l.Watched, func(file File) Stamp {
+// jobInputs returns a digest of the inputs that all tasks of a job would get now: Ledger.JobDigest, and the stamps of the watched files.
+func (inv *Invocation) jobInputs(ctx context.Context, job task.JobID) (string, error) {
+	cacheKey, err := inv.Ledger.JobDigest(ctx, job)
+	watched := task.Map(inv.Watched, func(file File) Stamp {
 		stamp, _ := StampOf(file.Path) // a file that is gone has none
 		return stamp
 	})

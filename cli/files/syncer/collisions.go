@@ -5,7 +5,7 @@ import "slices"
 // This file compares the steps of a plan with each other. Two items collide if one is the result of the other, or if both would make the
 // same result.
 
-// resolveCollisions sets LeaveOut for each item that is itself a result of another item, and Refuse for one whose result path another item has
+// resolveCollisions sets LeaveOut for each item that is itself a result of another item, and Refuse for each item whose result path another item has
 // claimed.
 func (pl *planner) resolveCollisions() {
 	if len(pl.plan.Steps) == 0 {
@@ -40,8 +40,8 @@ func (pl *planner) stepsByExistingResult() pathMap[*Step] {
 	return steps
 }
 
-// isResultOfOtherItem reports whether a manifest lists the file at path as the result of another source in isItem. The manifests of other command
-// lines count too, or two commands in one folder would process each other's results for ever.
+// isResultOfOtherItem reports whether a manifest lists the file at path as the result of another source in isItem. The manifests of other invocations
+// count too, or two invocations in one folder would process each other's results for ever.
 func (pl *planner) isResultOfOtherItem(path string, isItem map[string]bool) bool {
 	isOtherItem := func(e *entry) bool { return e.path != path && isItem[e.path] }
 	return slices.ContainsFunc(pl.owners.byResult.find(path), isOtherItem)

@@ -34,7 +34,7 @@ type facts struct {
 	complete            bool // all results exist
 	redo                bool // its results are in doubt, and are to be made again
 	lacksOutput         bool // the output of all rows is to be printed, and this row's is not fully cached
-	alwaysRuns          bool // as in Line
+	alwaysRuns          bool // as in Invocation
 	inputsUncertain     bool // its task may have read other inputs than the manifest says
 	hasExternalResult   bool // a job that the manifest does not know has made a result
 	isUnvouched         bool // its results exist, but nothing shows that they are whole
@@ -52,7 +52,7 @@ type destination struct {
 	fresh    bool   // the file is at least as new as the inputs
 }
 
-// reasonKeyChanged is the reason shown for an item whose work digest differs from the recorded one.
+// reasonKeyChanged is the reason shown for an item whose cache key differs from the recorded one.
 const reasonKeyChanged = "the command, a parameter or a sent file has changed"
 
 // reasonUnvouched is the reason shown for an item with facts.isUnvouched.

@@ -105,7 +105,7 @@ func TestSourcesThatMustBeUploadedGetSeveralJobs(t *testing.T) {
 	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 2})
 }
 
-func TestKeptFileIsASourceOnlyIfTheLineNamesItsFolder(t *testing.T) {
+func TestKeptFileIsASourceOnlyIfTheInvocationNamesItsFolder(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.must(os.MkdirAll(w.path(replaced.DirName), 0o777))
 	w.write(replaced.DirName+"/b.src", "1")

@@ -10,13 +10,13 @@ import (
 	"lanjobs/task"
 )
 
-// The empty folders of an item's results have no content that could be outdated, so they decide nothing about the item. A run just creates
+// The empty folders of an item's results have no content that could be stale, so they decide nothing about the item. A run just creates
 // those that are missing, as after a copy by a tool that skips them. The manifest has one entry for the folders of each item.
 
 // emptyFoldersSuffix ends the path of such an entry, so that a release without stateEmptyFolders does not take it for that of the source.
 const emptyFoldersSuffix = "/"
 
-// ExpectEmptyFolders records the absolute paths of the empty folders among the new results of an item. Call it before Arrived.
+// ExpectEmptyFolders records the absolute paths of the empty folders among the new results of an item. Call it before Commit.
 func (d *Delivery) ExpectEmptyFolders(item string, paths []string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -29,10 +29,10 @@ const (
 	stateDone   state = "done"   // all results have arrived
 	stateFailed state = "failed" // its task has failed
 	stateShared state = "shared" // not a source: the cached checksum of a file that all tasks get
-	stateFolder state = "folder" // not a source: a folder of sources; note has its inode, and work the inode of its parent
-	stateMeta   state = "work"   // not a source: path is a Line.Work and note its Line.Unnamed; undo.go and attempts.go use this state too
+	stateFolder state = "folder" // not a source: a folder of sources; note has its inode, and cacheKey the inode of its parent
+	stateMeta   state = "work"   // not a source: path is an Invocation.CacheKey and note its Invocation.KeyWithoutDirs; undo.go and attempts.go use this state too
 
-	stateEmptyFolders state = "empty-folders" // not a source: note lists the empty folders among the results of one (emptyfolders.go)
+	stateEmptyFolders state = "empty-folders" // not a source: note lists the empty folders among an item's results (emptyfolders.go)
 
 	// Only a manifest of rows has the following states (inputs.go). None of them is that of a source.
 	stateInput   state = "input"   // a file that all rows get, by its name in the job
@@ -42,7 +42,7 @@ const (
 	stateWritten state = "written" // a file that the command names and writes
 )
 
-// isInputNote reports whether entries in this state track the shared inputs and own output files of a command line (inputs.go).
+// isInputNote reports whether entries in this state track the shared inputs and own output files of an invocation (inputs.go).
 func (s state) isInputNote() bool {
 	return s == stateInput || s == statePrinted || s == stateRetired || s == stateTable || s == stateWritten
 }
@@ -65,11 +65,11 @@ func (c snapshot) wasAdopted() bool { return c.sum == "" || c.Modified != 0 }
 type entry struct {
 	snapshot
 	state       state
-	cacheKey    string          // the work digest that the source was submitted or adopted with; see Item.workKey
+	cacheKey    string          // the cache key that the source was submitted or adopted with; see Item.itemKey. Bookkeeping entries store other values here
 	job         task.JobID      // the job whose results are awaited
 	last        attempt         // valid only while job is empty
 	note        string          // the digest of the last reported failure, an encoded verdict, or a watch.note
-	appliedKeys []string        // after work in place: the digests of all work that has led to the new content
+	appliedKeys []string        // after work in place: the cache keys of all passes that have led to the new content
 	results     []snapshot      // adopted, or made from the content that has the entry's checksum
 	oldResults  []snapshot      // results of an earlier content that may still be in the folder
 	stopped     task.StopReason // why the task was told to stop before it succeeded; its results may be incomplete
@@ -123,11 +123,11 @@ func (e *entry) inPlaceResult() (snapshot, bool) {
 // headFields and contentFields count the fields of a manifest line: those before the first snapshot, and those of each snapshot.
 const headFields, contentFields = 6, 5
 
-// stoppedPrefix marks a stop reason in the field that otherwise stores entry.appliedWork. No entry has both. Earlier releases read that field only
+// stoppedPrefix marks a stop reason in the field that otherwise stores entry.appliedKeys. No entry has both. Earlier releases read that field only
 // after work in place, and keep it until the item runs again.
 const stoppedPrefix = "!"
 
-// appliedField encodes entry.stopped if it is set, and otherwise entry.appliedWork.
+// appliedField encodes entry.stopped if it is set, and otherwise entry.appliedKeys.
 func (e *entry) appliedField() string {
 	if e.stopped != "" {
 		return stoppedPrefix + url.QueryEscape(string(e.stopped))

@@ -9,7 +9,7 @@ import (
 )
 
 // followFiles gives each pending item an entry that matches its source and its results, if there is one. That entry may have another path, or
-// belong to another command line with the same work. Its results may have been renamed with the source.
+// belong to another invocation with the same cache key. Its results may have been renamed with the source.
 func (m *mover) followFiles(ctx context.Context) {
 	if len(m.pending) == 0 {
 		return
@@ -33,24 +33,24 @@ func (m *mover) followFiles(ctx context.Context) {
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		t := &entrySearch{mover: m, item: item, own: own, source: source}
-		t.expected, t.complete = m.paths.expectedResults(m.inv, item)
+		search := &entrySearch{mover: m, item: item, own: own, source: source}
+		search.expected, search.complete = m.paths.expectedResults(m.inv, item)
 		if item.Row != nil { // it has the same path in every manifest
-			t.fromOtherManifests(ctx)
+			search.fromOtherManifests(ctx)
 			continue
 		}
-		if t.fromCopy() || t.fromOwners(ctx) || t.fromOtherManifests(ctx) {
+		if search.fromCopy() || search.fromOwners(ctx) || search.fromOtherManifests(ctx) {
 			continue
 		}
-		results := t.existingResults()
-		if len(results) == 0 || t.isKnown(ctx) {
+		results := search.existingResults()
+		if len(results) == 0 || search.isKnown(ctx) {
 			continue
 		}
 		if done == nil {
 			done = newDoneIndex(before)
 		}
-		if !t.complete || !t.fromRenamed(ctx, done, results) {
-			t.claimStaleResults(ctx, done, results)
+		if !search.complete || !search.fromRenamed(ctx, done, results) {
+			search.claimStaleResults(ctx, done, results)
 		}
 	}
 }
@@ -67,10 +67,10 @@ type entrySearch struct {
 }
 
 // existingResults returns the files that exist at the item's expected result paths, without the source itself.
-func (t *entrySearch) existingResults() (results []*file) {
-	for _, path := range t.expected {
-		there, err := t.scanner.fileAt(path)
-		if err == nil && !t.paths.same(path, t.own.path) {
+func (search *entrySearch) existingResults() (results []*file) {
+	for _, path := range search.expected {
+		there, err := search.scanner.fileAt(path)
+		if err == nil && !search.paths.same(path, search.own.path) {
 			results = append(results, there)
 		}
 	}
@@ -78,28 +78,29 @@ func (t *entrySearch) existingResults() (results []*file) {
 }
 
 // isKnown reports whether the item's own entry is done and matches the source, by size and mtime or by checksum.
-func (t *entrySearch) isKnown(ctx context.Context) bool {
-	return t.own.state == stateDone && (t.own.Same(t.source.Stamp) || t.source.matches(ctx, t.own.snapshot))
+func (search *entrySearch) isKnown(ctx context.Context) bool {
+	return search.own.state == stateDone && (search.own.Same(search.source.Stamp) || search.source.matches(ctx, search.own.snapshot))
 }
 
-// fromCopy refreshes the item's own finished entry, which has no checksum, if the source seems to be a copy, and reports whether it did. The size
-// must be unchanged, and either the source has kept its mtime within the disk's precision, or all results have lost theirs too.
-func (t *entrySearch) fromCopy() bool {
-	e := &t.own
-	if e.state != stateDone || e.sum != "" || e.Size != t.source.Size || e.Same(t.source.Stamp) {
+// fromCopy handles a source that was copied and has no recorded checksum: it refreshes the stamp in the item's own finished entry, and reports
+// whether it did. The size must be unchanged, and either the source has kept its mtime within the disk's precision, or all results have lost theirs
+// too.
+func (search *entrySearch) fromCopy() bool {
+	e := &search.own
+	if e.state != stateDone || e.sum != "" || e.Size != search.source.Size || e.Same(search.source.Stamp) {
 		return false
 	}
-	if !t.source.hasMtimeOf(e.Stamp) && !t.wereCopied(e.results) {
+	if !search.source.hasMtimeOf(e.Stamp) && !search.wereCopied(e.results) {
 		return false
 	}
-	t.reuse(e, e.results)
+	search.reuse(e, e.results)
 	return true
 }
 
 // wereCopied reports whether there are results, and all look copied: they were adopted, and have the recorded size but another mtime.
-func (t *entrySearch) wereCopied(results []snapshot) bool {
+func (search *entrySearch) wereCopied(results []snapshot) bool {
 	for _, r := range results {
-		now, err := StampOf(t.paths.abs(r.path))
+		now, err := StampOf(search.paths.abs(r.path))
 		if err != nil || !r.wasAdopted() || now.Size != r.Size || now.Same(r.Stamp) {
 			return false
 		}
@@ -108,10 +109,10 @@ func (t *entrySearch) wereCopied(results []snapshot) bool {
 }
 
 // fromOwners tries to reuse an entry that lists one of the item's expected result paths, and reports whether it succeeded.
-func (t *entrySearch) fromOwners(ctx context.Context) bool {
-	for _, path := range t.expected {
-		for _, e := range t.owners.byResult.find(path) {
-			if t.tryReuse(ctx, e) {
+func (search *entrySearch) fromOwners(ctx context.Context) bool {
+	for _, path := range search.expected {
+		for _, e := range search.owners.byResult.find(path) {
+			if search.tryReuse(ctx, e) {
 				return true
 			}
 		}
@@ -119,20 +120,20 @@ func (t *entrySearch) fromOwners(ctx context.Context) bool {
 	return false
 }
 
-// fromOtherManifests tries to reuse the entry that another command line's manifest has for the item's path, and reports whether it succeeded. It works
+// fromOtherManifests tries to reuse the entry that another invocation's manifest has for the item's path, and reports whether it succeeded. It works
 // without knowing the result paths.
-func (t *entrySearch) fromOtherManifests(ctx context.Context) bool {
-	for _, other := range t.owners.others {
-		e := other.entries[t.own.path]
+func (search *entrySearch) fromOtherManifests(ctx context.Context) bool {
+	for _, other := range search.owners.others {
+		e := other.entries[search.own.path]
 		if e == nil {
 			continue
 		}
-		wasOurs := other.path == t.store.formerManifest && t.own.state == stateNew && t.owners.matchesCacheKey(t.inv, t.item, e.cacheKey)
+		wasOurs := other.path == search.store.formerManifest && search.own.state == stateNew && search.owners.matchesCacheKey(search.inv, search.item, e.cacheKey)
 		if wasOurs {
-			t.manifest.put(*e)
-			t.changed = true
+			search.manifest.put(*e)
+			search.changed = true
 		}
-		if wasOurs || t.tryReuse(ctx, e) {
+		if wasOurs || search.tryReuse(ctx, e) {
 			return true
 		}
 	}
@@ -141,51 +142,51 @@ func (t *entrySearch) fromOtherManifests(ctx context.Context) bool {
 
 // tryReuse gives the item a copy of e if e is reusable, describes the same source, and still has all its results at their paths. It reports whether
 // it did.
-func (t *entrySearch) tryReuse(ctx context.Context, e *entry) bool {
-	if !t.mayReuse(e) || !t.isSourceOf(ctx, e) {
+func (search *entrySearch) tryReuse(ctx context.Context, e *entry) bool {
+	if !search.mayReuse(e) || !search.isSourceOf(ctx, e) {
 		return false
 	}
 	for _, r := range e.results {
-		if !t.isStillThere(ctx, r) {
+		if !search.isStillThere(ctx, r) {
 			return false
 		}
 	}
-	t.reuse(e, e.results)
+	search.reuse(e, e.results)
 	return true
 }
 
-// mayReuse reports whether e is a finished entry, not in place and not the item's own, with the same work. For a new item, an entry of this manifest
-// with outdated work will do too, because it tells whose results are in the way.
-func (t *entrySearch) mayReuse(e *entry) bool {
+// mayReuse reports whether e is a finished entry, not in place and not the item's own, with the same cache key. For a new item, an entry of this
+// manifest with a stale cache key will do too, because it tells whose results are in the way.
+func (search *entrySearch) mayReuse(e *entry) bool {
 	_, inPlace := e.inPlaceResult()
-	isInOurManifest := t.manifest.entries[e.path] == e
-	isOwnEntry := isInOurManifest && e.path == t.own.path
-	if e.state != stateDone || inPlace || isOwnEntry || t.store.lacksOutput(t.inv, e) {
+	isInOurManifest := search.manifest.entries[e.path] == e
+	isOwnEntry := isInOurManifest && e.path == search.own.path
+	if e.state != stateDone || inPlace || isOwnEntry || search.store.lacksOutput(search.inv, e) {
 		return false
 	}
-	sameKey := t.owners.matchesCacheKey(t.inv, t.item, e.cacheKey)
-	return sameKey || isInOurManifest && t.own.state == stateNew
+	sameKey := search.owners.matchesCacheKey(search.inv, search.item, e.cacheKey)
+	return sameKey || isInOurManifest && search.own.state == stateNew
 }
 
 // isSourceOf reports whether the item's file is the source that e describes. If e belongs to another current item, only the same file or an equal
 // checksum counts: the files of two cameras can be equal in name, size and mtime.
-func (t *entrySearch) isSourceOf(ctx context.Context, e *entry) bool {
-	if t.isItem[e.path] && e.path != t.own.path {
-		return SameFile(t.paths.abs(e.path), t.source.path) && e.Same(t.source.Stamp) || t.source.matches(ctx, e.snapshot)
+func (search *entrySearch) isSourceOf(ctx context.Context, e *entry) bool {
+	if search.isItem[e.path] && e.path != search.own.path {
+		return SameFile(search.paths.abs(e.path), search.source.path) && e.Same(search.source.Stamp) || search.source.matches(ctx, e.snapshot)
 	}
-	like := compareSource(ctx, e, t.source)
-	return like == alike || like == sameSize && t.wereCopied(e.results)
+	like := compareSource(ctx, e, search.source)
+	return like == alike || like == sameSize && search.wereCopied(e.results)
 }
 
 // isStillThere reports whether the result r exists. If entries disagree on the content at its path, the file must also match r.
-func (t *entrySearch) isStillThere(ctx context.Context, r snapshot) bool {
-	there, err := t.scanner.fileAt(r.path)
+func (search *entrySearch) isStillThere(ctx context.Context, r snapshot) bool {
+	there, err := search.scanner.fileAt(r.path)
 	if err != nil {
 		return false
 	}
 	differs := func(c snapshot) bool { return c.sum != r.sum || c.Size != r.Size }
-	disagrees := func(e *entry) bool { return slices.ContainsFunc(t.paths.resultsAt(r.path, e), differs) }
-	if !slices.ContainsFunc(t.owners.byResult.find(r.path), disagrees) {
+	disagrees := func(e *entry) bool { return slices.ContainsFunc(search.paths.resultsAt(r.path, e), differs) }
+	if !slices.ContainsFunc(search.owners.byResult.find(r.path), disagrees) {
 		return true
 	}
 	return there.matchesResult(ctx, r)
@@ -239,53 +240,53 @@ func (done *doneIndex) addResult(r snapshot) {
 	done.results[r.Size][r.sum] = true
 }
 
-// claimStaleResults records as old results of the item those files whose checksum is that of a known result. They were moved along with a source that has
-// also changed, and would otherwise count as the user's files, and be adopted or in the way.
-func (t *entrySearch) claimStaleResults(ctx context.Context, done *doneIndex, files []*file) {
+// claimStaleResults adds each of files that has the checksum of a known result to the item's oldResults. Such files were moved along with a source
+// that has also changed. They would otherwise count as the user's files, and be adopted or block the item.
+func (search *entrySearch) claimStaleResults(ctx context.Context, done *doneIndex, files []*file) {
 	for _, there := range files {
 		sums := done.results[there.Size]
 		if len(sums) == 0 || !sums[there.checksum(ctx)] {
 			continue
 		}
-		result := snapshot{path: t.paths.rel(there.path), Size: there.Size, sum: there.sum}
+		result := snapshot{path: search.paths.rel(there.path), Size: there.Size, sum: there.sum}
 		isListed := func(e *entry) bool {
-			return slices.ContainsFunc(t.paths.resultsAt(result.path, e), func(c snapshot) bool { return c.sum == result.sum })
+			return slices.ContainsFunc(search.paths.resultsAt(result.path, e), func(c snapshot) bool { return c.sum == result.sum })
 		}
-		if !slices.ContainsFunc(t.owners.byResult.find(result.path), isListed) {
-			t.own.oldResults = append(slices.Clip(t.own.oldResults), result)
-			t.manifest.put(t.own)
-			t.changed = true
+		if !slices.ContainsFunc(search.owners.byResult.find(result.path), isListed) {
+			search.own.oldResults = append(slices.Clip(search.own.oldResults), result)
+			search.manifest.put(search.own)
+			search.changed = true
 		}
 	}
 }
 
 // fromRenamed tries to reuse an entry whose source and results were renamed together, and reports whether it succeeded. results are the files at the
 // item's expected result paths.
-func (t *entrySearch) fromRenamed(ctx context.Context, done *doneIndex, results []*file) bool {
+func (search *entrySearch) fromRenamed(ctx context.Context, done *doneIndex, results []*file) bool {
 	takes := func(e *entry) bool {
-		brought, all := t.renamedResults(ctx, e, results)
-		if !all || !t.isSourceOf(ctx, e) {
+		brought, all := search.renamedResults(ctx, e, results)
+		if !all || !search.isSourceOf(ctx, e) {
 			return false
 		}
-		t.reuse(e, brought)
+		search.reuse(e, brought)
 		return true
 	}
-	if slices.ContainsFunc(done.byStamp[Stamp{Size: t.source.Size, Modified: t.source.Modified}], takes) {
+	if slices.ContainsFunc(done.byStamp[Stamp{Size: search.source.Size, Modified: search.source.Modified}], takes) {
 		return true
 	}
-	return done.sizes[t.source.Size] && slices.ContainsFunc(done.bySum[t.source.checksum(ctx)], takes)
+	return done.sizes[search.source.Size] && slices.ContainsFunc(done.bySum[search.source.checksum(ctx)], takes)
 }
 
 // renamedResults matches each of files with a result of e by content, and returns those results under the new paths. all is false if a file has no
 // match, or there are no files.
-func (t *entrySearch) renamedResults(ctx context.Context, e *entry, files []*file) (results []snapshot, all bool) {
+func (search *entrySearch) renamedResults(ctx context.Context, e *entry, files []*file) (results []snapshot, all bool) {
 	for _, there := range files {
 		i := slices.IndexFunc(e.results, func(r snapshot) bool { return there.matchesResult(ctx, r) })
 		if i < 0 {
 			return nil, false
 		}
 		r := e.results[i]
-		r.path = t.paths.rel(there.path)
+		r.path = search.paths.rel(there.path)
 		results = append(results, r)
 	}
 	return results, len(results) > 0
@@ -293,16 +294,18 @@ func (t *entrySearch) renamedResults(ctx context.Context, e *entry, files []*fil
 
 // reuse gives the item a finished entry that is copied from e, with the given results. It deletes e if that is in this manifest, is no longer an
 // item, and has no other result left on disk.
-func (t *entrySearch) reuse(e *entry, results []snapshot) {
-	taken := entry{path: t.own.path, Stamp: t.source.Stamp, sum: e.sum, state: stateDone, cacheKey: e.cacheKey, output: e.output}
+func (search *entrySearch) reuse(e *entry, results []snapshot) {
+	taken := entry{path: search.own.path, Stamp: search.source.Stamp, sum: e.sum, state: stateDone, cacheKey: e.cacheKey, output: e.output}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
-	taken.results = task.Map(results, t.scanner.tagResult)
-	taken.oldResults = slices.DeleteFunc(t.own.allResults(), func(c snapshot) bool { return len(t.paths.findIn(c.path, results)) > 0 })
-	staysBehind := func(c snapshot) bool { return len(t.paths.findIn(c.path, results)) == 0 && !t.scanner.isGone(c.path) }
-	if t.manifest.entries[e.path] == e && !t.isItem[e.path] && !slices.ContainsFunc(e.allResults(), staysBehind) {
-		t.manifest.remove(e.path)
+	taken.results = task.Map(results, search.scanner.tagResult)
+	taken.oldResults = slices.DeleteFunc(search.own.allResults(), func(c snapshot) bool { return len(search.paths.findIn(c.path, results)) > 0 })
+	staysBehind := func(c snapshot) bool {
+		return len(search.paths.findIn(c.path, results)) == 0 && !search.scanner.isGone(c.path)
 	}
-	t.manifest.put(taken)
-	t.changed = true
+	if search.manifest.entries[e.path] == e && !search.isItem[e.path] && !slices.ContainsFunc(e.allResults(), staysBehind) {
+		search.manifest.remove(e.path)
+	}
+	search.manifest.put(taken)
+	search.changed = true
 }

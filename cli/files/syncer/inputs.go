@@ -12,19 +12,19 @@ import (
 )
 
 // A sweep writes into the folder from which it reads: its results, its table, and whatever its command saves. This file keeps such files
-// from counting as inputs, or each run would outdate the one before.
+// from counting as inputs, or each run would make its own results stale.
 
-// Inputs describes the files that all rows of a command line get, by their names in the job.
+// Inputs describes the files that all rows of an invocation get, by their names in the job.
 type Inputs struct {
-	Command string // a digest of the command line without its files. Several commands may share a manifest
+	Command string // a digest of the invocation without its files. Several commands may share a manifest
 	Sums    map[string]task.Sum
-	// Own names files that the command line itself makes or uses, and that are no inputs: its results, its reports and its list.
+	// Own names files that the invocation itself makes or uses, and that are no inputs: its results, its reports and its list.
 	Own []string
 	// OutputFiles lists the files that this run's output is redirected to, or that hold the output of an earlier run.
 	OutputFiles []OutputFile
 }
 
-// OutputFile is a file that has the output of a command, or one of its reports.
+// OutputFile is a file that holds the redirected output of an invocation, or one of its reports.
 type OutputFile struct {
 	Name string
 	Sum  task.Sum // "" for a log, and while it is being written
@@ -39,14 +39,14 @@ func (e *entry) appliesTo(command string) bool {
 	return e != nil && (e.cacheKey == command || e.cacheKey == anyCommand)
 }
 
-// InputNotes tracks, in the manifest, which of the files that all tasks get are real inputs and which are the command line's own output.
+// InputNotes tracks, in the manifest, which of the files that all tasks get are real inputs and which are the invocation's own output.
 type InputNotes struct {
 	store *store
 	paths *pathResolver
 	clock task.Clock
 }
 
-// OutputAt reports whether the file with this name and checksum is recorded as output of command. The Output has no Sum if the file is known by its
+// OutputAt reports whether the file with this name and checksum is recorded as output of command. The OutputFile has no Sum if the file is known by its
 // name alone, as a log is.
 func (n *InputNotes) OutputAt(command, name string, sum task.Sum) (OutputFile, bool) {
 	e := n.store.manifest.lookup(name, statePrinted)

@@ -17,7 +17,7 @@ func (w *world) inRun(do func(*Folder)) {
 	w.must(f.store.save())
 }
 
-func TestFileThatALineBeginsToWriteOutdatesNothing(t *testing.T) {
+func TestFileThatAnInvocationBeginsToWriteOutdatesNothing(t *testing.T) {
 	type sums = map[string]task.Sum
 	w := newWorld(t)
 	digest := func(in Inputs) (digest string) {

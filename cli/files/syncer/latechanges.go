@@ -4,8 +4,8 @@ import "context"
 
 // A run may take hours. This file finds the sources that have arrived or changed meanwhile, so that the run does not call them up to date.
 
-// deferLateChanges makes the items wait whose sources no longer match their finished entries, and adds a waiting step for each new source. A run
-// without jobs has just looked at all of them, and must not pay for a second look.
+// deferLateChanges runs after the jobs. It sets Wait for each finished item whose source has changed since it was recorded, and adds a Wait step for
+// each new source. A run without jobs skips this, because it has only just checked all sources.
 func (r *syncRun) deferLateChanges(ctx context.Context, p *Plan) {
 	if r.jobs == 0 {
 		return

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// arrivalsSince implements Line.Arrivals. known has the paths of the items.
+// arrivalsSince implements Invocation.NewSources. known has the paths of the items.
 func (w *world) arrivalsSince(known []string) (items []Item) {
 	paths, _ := filepath.Glob(w.path("*.src"))
 	for _, path := range paths {

@@ -18,7 +18,7 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// manifest holds the entries of one command line in memory. On disk it is an append-only log that save compacts (entry.go has the format).
+// manifest holds the entries of one invocation in memory. On disk it is an append-only log that save compacts (entry.go has the format).
 type manifest struct {
 	path    string
 	version int // the format version for the next rewrite of the file
@@ -36,22 +36,22 @@ type manifest struct {
 // readManifest loads the manifest at path. A missing file gives an empty manifest. Damaged lines are counted and skipped, but a newer format version
 // is an error.
 func readManifest(path string) (*manifest, error) {
-	r := &manifest{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}, retriedInPlace: map[string]attempt{}}
+	m := &manifest{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}, retriedInPlace: map[string]attempt{}}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return r, nil
+		return m, nil
 	} else if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	for in := bufio.NewReaderSize(file, 64<<10); ; r.lines++ {
+	for in := bufio.NewReaderSize(file, 64<<10); ; m.lines++ {
 		line, err := in.ReadBytes('\n')
 		if err == io.EOF { // a last line without its end was cut off before anything relied on it
-			if r.lines == 0 {
-				r.damaged++
+			if m.lines == 0 {
+				m.damaged++
 			}
-			r.intact = len(line) == 0 && r.damaged == 0
-			return r, nil
+			m.intact = len(line) == 0 && m.damaged == 0
+			return m, nil
 		} else if err != nil {
 			return nil, err
 		}
@@ -61,90 +61,90 @@ func readManifest(path string) (*manifest, error) {
 				return nil, task.NewProblem(task.ErrConflict, path+" was written by a later version of lanjobs.", "Upgrade this machine: "+paste.Command("lanjobs help upgrade"))
 			}
 		} else if e := parseLine(line); e != nil {
-			r.apply(e)
+			m.apply(e)
 		} else {
-			r.damaged++
+			m.damaged++
 		}
 	}
 }
 
 // get returns a copy of the entry for the source at path, or an empty entry in stateNew if there is none.
-func (r *manifest) get(path string) entry {
-	if e := r.entries[path]; e != nil {
+func (m *manifest) get(path string) entry {
+	if e := m.entries[path]; e != nil {
 		return *e
 	}
 	return entry{path: path, state: stateNew}
 }
 
 // lookup returns the bookkeeping entry with a path and a state, or nil. The entry is not a copy.
-func (r *manifest) lookup(path string, s state) *entry {
-	return r.entries[(&entry{path: path, state: s}).key()]
+func (m *manifest) lookup(path string, s state) *entry {
+	return m.entries[(&entry{path: path, state: s}).key()]
 }
 
 // drop deletes a bookkeeping entry, as lookup returns it, by putting a tombstone.
-func (r *manifest) drop(e entry) {
-	r.put(entry{path: e.path, state: e.state, note: tombstone})
+func (m *manifest) drop(e entry) {
+	m.put(entry{path: e.path, state: e.state, note: tombstone})
 }
 
 // apply stores e in the in-memory map, or deletes its key if e is a deletion. Unlike put, it queues nothing for save.
-func (r *manifest) apply(e *entry) {
+func (m *manifest) apply(e *entry) {
 	if e.isDeletion() {
-		delete(r.entries, e.key())
+		delete(m.entries, e.key())
 	} else {
-		r.entries[e.key()] = e
+		m.entries[e.key()] = e
 	}
 }
 
 // put stores e in memory, and queues it for the next save.
-func (r *manifest) put(e entry) {
-	r.apply(&e)
-	r.unsaved = append(r.unsaved, &e)
+func (m *manifest) put(e entry) {
+	m.apply(&e)
+	m.unsaved = append(m.unsaved, &e)
 }
 
 // remove deletes the entry of the source at path.
-func (r *manifest) remove(path string) { r.put(entry{path: path, state: stateNew}) }
+func (m *manifest) remove(path string) { m.put(entry{path: path, state: stateNew}) }
 
 // save writes the unsaved entries to disk and fsyncs them. It appends to the file, or rewrites the file if that is missing or damaged, or if about a
-// third of its lines are outdated.
-func (r *manifest) save() (err error) {
+// third of its lines are superseded.
+func (m *manifest) save() (err error) {
 	switch {
-	case len(r.unsaved) == 0 && r.damaged == 0:
+	case len(m.unsaved) == 0 && m.damaged == 0:
 		return nil
-	case r.intact && r.lines+len(r.unsaved) < len(r.entries)*3/2+100:
-		err = r.appendUnsaved()
-		r.lines += len(r.unsaved)
+	case m.intact && m.lines+len(m.unsaved) < len(m.entries)*3/2+100:
+		err = m.appendUnsaved()
+		m.lines += len(m.unsaved)
 	default:
-		err = r.rewrite()
+		err = m.rewrite()
 	}
-	r.intact = err == nil
+	m.intact = err == nil
 	if err != nil {
 		return fmt.Errorf("cannot write the record of --sync: %w", err)
 	}
-	r.unsaved, r.damaged = nil, 0
+	m.unsaved, m.damaged = nil, 0
 	return nil
 }
 
-func (r *manifest) appendUnsaved() error {
-	file, err := os.OpenFile(r.path, os.O_WRONLY|os.O_APPEND, 0)
+func (m *manifest) appendUnsaved() error {
+	file, err := os.OpenFile(m.path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(writeEntries(file, "", r.unsaved), fsync.File(file), file.Close())
+	return errors.Join(writeEntries(file, "", m.unsaved), fsync.File(file), file.Close())
 }
 
 // rewrite compacts the manifest: it atomically replaces the file with the header and the live entries, sorted by key.
-func (r *manifest) rewrite() error {
-	all := task.Map(slices.Sorted(maps.Keys(r.entries)), func(key string) *entry { return r.entries[key] })
-	draft, err := os.OpenFile(r.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
+func (m *manifest) rewrite() error {
+	all := task.Map(slices.Sorted(maps.Keys(m.entries)), func(key string) *entry { return m.entries[key] })
+	draft, err := os.OpenFile(m.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
 		return err
 	}
-	fill := func() error { return writeEntries(draft, fmt.Sprint(header, r.version, "\n"), all) }
-	if err := fsync.Replace(r.path, draft, fill); err != nil {
+	fill := func() error { return writeEntries(draft, fmt.Sprint(header, m.version, "\n"), all) }
+	if err := fsync.Replace(m.path, draft, fill); err != nil {
 		return err
 	}
-	r.lines = len(all)
-	dir := filepath.Dir(r.path)
+	m.lines = len(all)
+	dir := filepath.Dir(m.path)
 	return fsync.UserDir(dir, filepath.Dir(dir))
 }
 

@@ -11,9 +11,9 @@ import (
 // files done/*.ok. It is a marker if a job has delivered one of them empty, and none is known to have content. So a command whose result is
 // empty only now and then, such as grep, makes no markers.
 
-// resultKinds says which kinds of results have been seen empty, and which with content. The keys come from Line.KindOf.
+// resultKinds says which kinds of results have been seen empty, and which with content. The keys come from Invocation.KindOf.
 type resultKinds struct {
-	empty  map[string]bool // the command line's present work has delivered such a result empty
+	empty  map[string]bool // a job with the current cache key has delivered such a result empty
 	filled map[string]bool // such a result was delivered or adopted with content, or the command redirects its output into it
 }
 
@@ -53,7 +53,7 @@ func (rv *reviewer) addKinds(kinds resultKinds, sourceSize int64, results []snap
 	}
 }
 
-// kindOf returns the kind of a result. Without Line.KindOf, all results are of one kind.
+// kindOf returns the kind of a result. Without Invocation.KindOf, all results are of one kind.
 func (rv *reviewer) kindOf(result string) string {
 	if rv.plan.inv.KindOf == nil {
 		return ""
@@ -67,7 +67,7 @@ func (c snapshot) isUnexpectedlyEmpty(sizeNow, sourceSize int64) bool {
 	return sizeNow == 0 && sourceSize > 0 && !wasDeliveredEmpty
 }
 
-// checkEmpty marks a step as Damaged if one of its results is unexpectedly empty and is not a marker file. It is the check for command lines without
+// checkEmpty marks a step as Damaged if one of its results is unexpectedly empty and is not a marker file. It is the check for invocations without
 // a Checker.
 func (rv *reviewer) checkEmpty(kinds func() resultKinds, s *Step, results []snapshot) {
 	for _, r := range results {

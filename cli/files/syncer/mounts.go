@@ -127,7 +127,8 @@ func newMounts(cfg *Config) mounts {
 	return m
 }
 
-// blameMount replaces the error of a write to the manifest if its disk has been unmounted during the run.
+// blameMount returns a clearer error than err, the failure to write the manifest, if the result disk has been unmounted during the run. Otherwise it
+// returns err.
 func blameMount(cfg *Config, err error) error {
 	if err == nil {
 		return nil

@@ -55,7 +55,7 @@ func (m *mover) refilter(ctx context.Context) {
 	m.changed = false
 }
 
-// formerDirs returns the sorted path prefixes of the source folders that the manifest knows, but the command line no longer names.
+// formerDirs returns the sorted path prefixes of the source folders that the manifest knows, but the invocation no longer names.
 func (m *mover) formerDirs() []string {
 	prefixes := map[string]bool{}
 	for _, e := range m.manifest.entries {

@@ -85,7 +85,7 @@ func TestLibraryWithoutChecksumsCanBeCopied(t *testing.T) {
 	w.wantKept("mine")
 }
 
-func TestLineWithAnotherNameRepeatsNothing(t *testing.T) {
+func TestInvocationWithAnotherNameRepeatsNothing(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.write("b.src", "bad")
 	w.wantRun(Summary{Done: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})

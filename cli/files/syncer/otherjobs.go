@@ -19,15 +19,16 @@ type ExternalResult struct {
 
 func (o *ExternalResult) needsRerun() bool { return o.IsStale || o.IsInDoubt }
 
-// findExternal describes the file at the path of an item's result if a job has made it. It returns nil otherwise, or if the command line cannot tell.
-func (l *Invocation) findExternal(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult {
-	if l.FindExternal == nil {
+// findExternal describes the file at an item's result path if a job outside the manifest has made it. It returns nil otherwise, or if FindExternal is
+// not set.
+func (inv *Invocation) findExternal(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult {
+	if inv.FindExternal == nil {
 		return nil
 	}
-	return l.FindExternal(ctx, item, path, except)
+	return inv.FindExternal(ctx, item, path, except)
 }
 
-// wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with an outdated or doubtful file,
+// wasOverwritten reports whether a job outside the manifest has replaced one of an item's results with a stale or doubtful file,
 // or get has brought back the result of an earlier job.
 func (sf *staleFilter) wasOverwritten(ctx context.Context, item Item, results []snapshot) bool {
 	return slices.ContainsFunc(results, func(r snapshot) bool {
@@ -50,7 +51,7 @@ func (sf *staleFilter) isOfEarlierJob(ctx context.Context, item Item, recorded s
 }
 
 // claimExternal finds the foreign or edited files among results that a job outside the manifest has made. It records them as old results of the item,
-// sets their origin to ours, and reports whether there were any. If adoptable is set, it claims only outdated or doubtful files.
+// sets their origin to ours, and reports whether there were any. If adoptable is set, it claims only stale or doubtful files.
 func (pl *planner) claimExternal(ctx context.Context, item Item, results []destination, adoptable bool) (claimed bool) {
 	for i, r := range results {
 		if r.origin != foreign && r.origin != edited {
@@ -70,7 +71,7 @@ func (pl *planner) claimExternal(ctx context.Context, item Item, results []desti
 }
 
 // vouchFor reports whether existing results may be adopted: each has a receipt, a Checker will examine them, or the user trusts them. A file with a
-// receipt is marked as delivered. Call it after claimExternal has found no outdated one.
+// receipt is marked as delivered. Call it after claimExternal has found no stale result.
 func (pl *planner) vouchFor(ctx context.Context, item Item, results []destination) bool {
 	haveReceipts := true
 	for i, r := range results {

@@ -17,7 +17,7 @@ import (
 )
 
 // This file is the output cache of rows. Output is too large for the manifest, so it is stored in packs: append-only files beside the manifest, one
-// series for each work digest. The manifest has the offset and CRC of each output, so a truncated or damaged pack only makes its rows run again.
+// sequence for each cache key. The manifest has the offset and CRC of each output, so a truncated or damaged pack only makes its rows run again.
 
 // RowOutput is what the task of a row has printed, as read from the cache.
 type RowOutput struct {
@@ -27,7 +27,7 @@ type RowOutput struct {
 
 // outputRef is the location and CRC of a row's output in a pack. It is immutable once it is in the manifest.
 type outputRef struct {
-	pack                     string // a file beside the manifest: MANIFEST.WORK.NUMBER.answers
+	pack                     string // a file beside the manifest: MANIFEST.CACHEKEY.NUMBER.answers
 	offset                   int64
 	metadata, stdout, stderr int64 // the sizes, in this order
 	check                    uint32
@@ -48,7 +48,7 @@ type packs struct {
 	reading map[string]*os.File // up to maxOpenPacks; then all are closed
 	buffer  []byte              // holds the output that was read last, if that is small
 
-	writing  *os.File // the newest pack of work
+	writing  *os.File // the newest pack for cacheKey
 	cacheKey string
 	size     int64
 	dirty    bool // writing has bytes that are not fsynced
@@ -92,7 +92,7 @@ func (p *packs) has(a *outputRef) bool {
 	return isIntact
 }
 
-// verify checks a cached output against its CRC. If the output is intact, it also returns RowOutput.Facts, which are valid until the next read from
+// verify checks a cached output against its CRC. If the output is intact, it also returns RowOutput.Metadata, which are valid until the next read from
 // p.
 func (p *packs) verify(a *outputRef) (metadata []byte, isIntact bool) {
 	if a == nil {
@@ -130,7 +130,7 @@ func (p *packs) read(a *outputRef) (*RowOutput, error) {
 	return output, err
 }
 
-// add appends a row's output to the newest pack for a work digest, and returns its location. It does not fsync.
+// add appends a row's output to the newest pack for a cache key, and returns its location. It does not fsync.
 func (p *packs) add(cacheKey string, metadata []byte, stdout, stderr io.Reader) (*outputRef, error) {
 	if err := p.openForAppend(cacheKey, false); err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (p *packs) add(cacheKey string, metadata []byte, stdout, stderr io.Reader) 
 	return a, nil
 }
 
-// openForAppend makes the newest pack for a work digest the one that add appends to. It creates a new pack if fresh is set or none exists.
+// openForAppend makes the newest pack for a cache key the one that add appends to. It creates a new pack if fresh is set or none exists.
 func (p *packs) openForAppend(cacheKey string, fresh bool) error {
 	if p.writing != nil && p.cacheKey == cacheKey && !fresh {
 		return nil
@@ -236,7 +236,7 @@ func (st *store) compactPacks() error {
 		size, isOurs := sizes[pack]
 		return isOurs && needed[pack] > 0 && 2*needed[pack] >= size
 	}
-	moving := map[string][]entry{} // by work
+	moving := map[string][]entry{} // by cache key
 	for _, e := range st.manifest.entries {
 		if e.output != nil && !stays(e.output.pack) {
 			moving[e.cacheKey] = append(moving[e.cacheKey], *e)
@@ -259,7 +259,7 @@ func (st *store) compactPacks() error {
 	return nil
 }
 
-// copyToNewPack copies the cached output of entries into a new pack for a work digest, and updates the entries. It drops damaged output.
+// copyToNewPack copies the cached output of entries into a new pack for a cache key, and updates the entries. It drops damaged output.
 func (st *store) copyToNewPack(cacheKey string, entries []entry) error {
 	if err := st.packs.openForAppend(cacheKey, true); err != nil {
 		return err
@@ -282,7 +282,7 @@ func (st *store) copyToNewPack(cacheKey string, entries []entry) error {
 	return nil
 }
 
-// lacksOutput reports whether the command line prints the output of rows, but the cache has no complete, intact output of a success for e. Releases
+// lacksOutput reports whether the invocation prints the output of rows, but the cache has no complete, intact output of a success for e. Releases
 // before 0.13.0 left the output of a failure in a finished entry if a retry had made the task succeed.
 func (st *store) lacksOutput(inv *Invocation, e *entry) bool {
 	if inv.Printer == nil {

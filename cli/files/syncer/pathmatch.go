@@ -62,49 +62,49 @@ func WithoutLinks(path string) string {
 }
 
 // split returns the folder of path, with symlinks resolved, and the base name. It caches the folder.
-func (s *pathMatcher) split(path string) (realDir, string) {
+func (pm *pathMatcher) split(path string) (realDir, string) {
 	spelled, name := filepath.Split(path)
-	dir, known := s.dirs[spelled]
+	dir, known := pm.dirs[spelled]
 	if !known {
-		dir.path = WithoutLinks(pathIn(s.root, spelled))
+		dir.path = WithoutLinks(pathIn(pm.root, spelled))
 		dir.folded = Fold(dir.path)
-		s.dirs[spelled] = dir
+		pm.dirs[spelled] = dir
 	}
 	return dir, name
 }
 
 // keyOf returns the foldedPath of path.
-func (s *pathMatcher) keyOf(path string) foldedPath {
-	dir, name := s.split(path)
+func (pm *pathMatcher) keyOf(path string) foldedPath {
+	dir, name := pm.split(path)
 	return foldedPath{dir.folded, Fold(name)}
 }
 
 // same reports whether the paths a and b name the same file. While that file does not exist, it cannot know whether the disk ignores case, and
 // assumes that it does not.
-func (s *pathMatcher) same(a, b string) bool {
+func (pm *pathMatcher) same(a, b string) bool {
 	if a == b {
 		return true
 	}
-	if s.keyOf(a) != s.keyOf(b) {
+	if pm.keyOf(a) != pm.keyOf(b) {
 		return false
 	}
-	dirA, nameA := s.split(a)
-	dirB, nameB := s.split(b)
-	return s.sameRealPath(filepath.Join(dirA.path, nameA), filepath.Join(dirB.path, nameB))
+	dirA, nameA := pm.split(a)
+	dirB, nameB := pm.split(b)
+	return pm.sameRealPath(filepath.Join(dirA.path, nameA), filepath.Join(dirB.path, nameB))
 }
 
 // sameRealPath is same for two paths that have no symlinks and an equal foldedPath. It compares them element by element.
-func (s *pathMatcher) sameRealPath(a, b string) bool {
+func (pm *pathMatcher) sameRealPath(a, b string) bool {
 	dir := filepath.Dir(a)
 	isTop := dir == a // of a drive, whose letter has no case
 	if a == b || isTop {
 		return true
 	}
-	return s.sameRealPath(dir, filepath.Dir(b)) && s.sameName(dir, filepath.Base(a), filepath.Base(b))
+	return pm.sameRealPath(dir, filepath.Dir(b)) && pm.sameName(dir, filepath.Base(a), filepath.Base(b))
 }
 
 // sameName reports whether a and b name the same entry of dir: they are equal, or both can be found although the listing does not have both.
-func (s *pathMatcher) sameName(dir, a, b string) bool {
+func (pm *pathMatcher) sameName(dir, a, b string) bool {
 	if a == b {
 		return true
 	}
@@ -112,14 +112,14 @@ func (s *pathMatcher) sameName(dir, a, b string) bool {
 		return false
 	}
 	kind := difference{dir: dir, inCase: norm.NFC.String(a) != norm.NFC.String(b), inForm: !strings.EqualFold(a, b)}
-	merged, known := s.merged[kind]
+	merged, known := pm.merged[kind]
 	if !known {
 		list, err := os.ReadDir(dir)
 		lists := func(name string) bool {
 			return slices.ContainsFunc(list, func(e fs.DirEntry) bool { return e.Name() == name })
 		}
 		merged = err == nil && !(lists(a) && lists(b))
-		s.merged[kind] = merged
+		pm.merged[kind] = merged
 	}
 	return merged
 }

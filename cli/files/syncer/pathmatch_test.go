@@ -37,5 +37,5 @@ func TestResultBehindALinkToTheSourcesIsInPlace(t *testing.T) {
 	w.wantRun(oneMade)
 	w.wantRun(Summary{Done: 1})
 	w.wantFile("a.src", "w(1)")
-	w.wantKept("1") // the line does not show that it replaces its sources
+	w.wantKept("1") // the invocation does not show that it replaces its sources
 }

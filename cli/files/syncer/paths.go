@@ -20,30 +20,30 @@ func newPathResolver(dir string) *pathResolver {
 }
 
 // rel converts an absolute path to a manifest path: slash-separated and relative to the result folder, so that sources and results can move together.
-func (l *pathResolver) rel(path string) string {
+func (pr *pathResolver) rel(path string) string {
 	dir, name := filepath.Split(path)
-	return l.prefixOf(dir) + name
+	return pr.prefixOf(dir) + name
 }
 
 // prefixOf returns the prefix of the manifest paths of the files in dir, with a trailing slash, or "" for the result folder itself. It caches the
 // result.
-func (l *pathResolver) prefixOf(dir string) string {
-	prefix, known := l.prefixes[dir]
+func (pr *pathResolver) prefixOf(dir string) string {
+	prefix, known := pr.prefixes[dir]
 	if known {
 		return prefix
 	}
-	rel, err := filepath.Rel(l.root, dir)
+	rel, err := filepath.Rel(pr.root, dir)
 	if err != nil { // it is on another drive
 		rel = dir
 	}
 	prefix = strings.TrimSuffix(filepath.ToSlash(rel), "/") + "/"
 	prefix = strings.TrimPrefix(prefix, "./")
-	l.prefixes[dir] = prefix
+	pr.prefixes[dir] = prefix
 	return prefix
 }
 
 // abs converts a manifest path to an absolute path.
-func (l *pathResolver) abs(path string) string { return pathIn(l.root, path) }
+func (pr *pathResolver) abs(path string) string { return pathIn(pr.root, path) }
 
 // pathIn resolves path against dir, unless path is absolute.
 func pathIn(dir, path string) string {
@@ -54,18 +54,18 @@ func pathIn(dir, path string) string {
 }
 
 // itemPaths returns the set of the manifest paths of all items.
-func (l *pathResolver) itemPaths(inv *Invocation) map[string]bool {
+func (pr *pathResolver) itemPaths(inv *Invocation) map[string]bool {
 	paths := make(map[string]bool, len(inv.Items))
 	for _, item := range inv.Items {
-		paths[l.rel(item.Path)] = true
+		paths[pr.rel(item.Path)] = true
 	}
 	return paths
 }
 
-// expectedResults returns the manifest paths of an item's results, as far as they are known before the work, and whether all of them exist.
-func (l *pathResolver) expectedResults(inv *Invocation, item Item) (paths []string, complete bool) {
+// expectedResults returns the manifest paths of an item's results, as far as they are known before its task runs, and whether all of them exist.
+func (pr *pathResolver) expectedResults(inv *Invocation, item Item) (paths []string, complete bool) {
 	paths, complete = inv.Results(item.Name)
-	return task.Map(paths, l.rel), complete
+	return task.Map(paths, pr.rel), complete
 }
 
 // listKey identifies a slice of snapshots by its address and length. Such slices never change, and the pointer keeps their memory from being reused.
@@ -79,12 +79,12 @@ const minIndexed = 16
 
 // findIn returns the snapshots in all whose path names the same file as path. Pass an entry's own slice and not a copy, because the index of a long
 // slice is cached by its address.
-func (l *pathResolver) findIn(path string, all []snapshot) (there []snapshot) {
+func (pr *pathResolver) findIn(path string, all []snapshot) (there []snapshot) {
 	if len(all) >= minIndexed {
-		return l.indexOf(all).find(path)
+		return pr.indexOf(all).find(path)
 	}
 	for _, c := range all {
-		if l.same(c.path, path) {
+		if pr.same(c.path, path) {
 			there = append(there, c)
 		}
 	}
@@ -92,20 +92,20 @@ func (l *pathResolver) findIn(path string, all []snapshot) (there []snapshot) {
 }
 
 // indexOf returns an index by path for a non-empty slice of snapshots, from a bounded cache.
-func (l *pathResolver) indexOf(all []snapshot) pathMap[snapshot] {
+func (pr *pathResolver) indexOf(all []snapshot) pathMap[snapshot] {
 	key := listKey{&all[0], len(all)}
-	index, known := l.indexes[key]
+	index, known := pr.indexes[key]
 	if known {
 		return index
 	}
-	if len(l.indexes) == maxIndexes {
-		clear(l.indexes)
+	if len(pr.indexes) == maxIndexes {
+		clear(pr.indexes)
 	}
-	index = newPathMap[snapshot](l.pathMatcher)
+	index = newPathMap[snapshot](pr.pathMatcher)
 	for _, c := range all {
 		index.add(c.path, c)
 	}
-	l.indexes[key] = index
+	pr.indexes[key] = index
 	return index
 }
 
@@ -113,6 +113,6 @@ func (l *pathResolver) indexOf(all []snapshot) pathMap[snapshot] {
 const maxIndexes = 64
 
 // resultsAt returns the current and old results of e whose path names the same file as path.
-func (l *pathResolver) resultsAt(path string, e *entry) []snapshot {
-	return slices.Concat(l.findIn(path, e.results), l.findIn(path, e.oldResults))
+func (pr *pathResolver) resultsAt(path string, e *entry) []snapshot {
+	return slices.Concat(pr.findIn(path, e.results), pr.findIn(path, e.oldResults))
 }

@@ -20,7 +20,7 @@ type Step struct {
 	// mayBeMarker means that the doubted result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
 	isNewDoubt   bool    // the manifest had no doubt about the item before this run
-	wasRewritten bool    // its last job has ended with rewrittenWork
+	wasRewritten bool    // its last job has ended with rewrittenKey
 	consent      Consent // the flags that would resolve its refusal
 }
 
@@ -35,7 +35,7 @@ type Plan struct {
 	Current   int       // how many items are up to date and have no step
 	Steps     []*Step   // one for each other item
 	Grown     []string  // after Run: the items whose new results are larger than their sources
-	Changed   []string  // after Run: the files of Line.Watched that have changed meanwhile
+	Changed   []string  // after Run: the files of Invocation.Watched that have changed meanwhile
 	Failures  []Failure // after Run: the items that it has reported as failed
 	Kept      []string  // after Run: the files that it has moved to .lanjobs-replaced
 	inv       Invocation
@@ -65,6 +65,8 @@ func (p *Plan) MissingConsent() (all Consent) {
 func (p *Plan) Adopted() int { return p.adopted }
 
 // StepsWith returns the steps that have one of the actions, in a new slice.
-func (p *Plan) StepsWith(actions ...Action) []*Step {
-	return slices.DeleteFunc(slices.Clone(p.Steps), func(s *Step) bool { return !slices.Contains(actions, s.Action) })
+func (p *Plan) StepsWith(actions ...Action) []*Step { return stepsWith(p.Steps, actions...) }
+
+func stepsWith(steps []*Step, actions ...Action) []*Step {
+	return slices.DeleteFunc(slices.Clone(steps), func(s *Step) bool { return !slices.Contains(actions, s.Action) })
 }

@@ -17,7 +17,7 @@ import (
 // planner makes one plan.
 type planner struct {
 	plan *Plan
-	inv  *Invocation // that of plan
+	inv  *Invocation // points into plan
 
 	cfg      *Config
 	store    *store
@@ -154,7 +154,7 @@ func (pl *planner) refuseUndeliverable() {
 	}
 }
 
-// refuseUnreadable adds a Refuse step for each item of Line.Unreadable.
+// refuseUnreadable adds a Refuse step for each item of Invocation.Unreadable.
 func (pl *planner) refuseUnreadable() {
 	for _, item := range pl.inv.Unreadable {
 		pl.plan.Steps = append(pl.plan.Steps, &Step{

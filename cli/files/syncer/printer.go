@@ -9,26 +9,26 @@ import (
 
 // Printer prints the output of rows.
 type Printer interface {
-	// Print gets each row once, in the order of Line.Items. Outcome.Output is valid only during the call.
+	// Print gets each row once, in the order of Invocation.Items. Outcome.Output is valid only during the call.
 	Print(Outcome) error
 	// Flush is called when the next row is not ready.
 	Flush() error
 	// AtEnd reports whether Print is to wait until all rows have ended. Only then does it get their results, and the failures of deliveries.
 	AtEnd() bool
-	// IsFailure reports whether RowOutput.Facts describe a task that has failed.
+	// IsFailure reports whether RowOutput.Metadata describe a task that has failed.
 	IsFailure(metadata []byte) bool
 }
 
 // Outcome is the status and the output of one row, for a Printer.
 type Outcome struct {
-	Index   int        // the index of the row in Line.Items
+	Index   int        // the index of the row in Invocation.Items
 	Output  *RowOutput // nil if the row has no up-to-date output
 	Failed  bool
 	Why     string   // why it has failed or is waiting, as far as the run knows
 	Results []string // their paths
 }
 
-// printer is a reorder buffer: it passes the output of the rows to Line.Printer in list order, each as soon as all earlier rows are printed.
+// printer is a reorder buffer: it passes the output of the rows to Invocation.Printer in list order, each as soon as all earlier rows are printed.
 type printer struct {
 	inv   *Invocation
 	store *store
@@ -39,7 +39,7 @@ type printer struct {
 	missing  int        // how many rows were printed without output
 
 	mu sync.Mutex
-	// fresh overrides current for the rows whose cached output is outdated, by item name. The value is nil until this run has got new output.
+	// fresh overrides current for the rows whose cached output is stale, by item name. The value is nil until this run has got new output.
 	fresh   map[string]*outputRef
 	current []*outputRef // the cached output, by row index; nil before begin
 }
@@ -70,7 +70,7 @@ func (w *printer) begin(p *Plan) {
 	}
 }
 
-// add sets the new output of a row, or withdraws its output if a is nil. It does nothing before begin.
+// add sets the new output of a row, or withdraws the row's output if a is nil. It does nothing before begin.
 func (w *printer) add(item string, a *outputRef) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -79,7 +79,7 @@ func (w *printer) add(item string, a *outputRef) {
 	}
 }
 
-// outputAt returns the up-to-date output of the row with the index place, or nil if there is none yet.
+// outputAt returns the up-to-date output of the row at index, or nil if there is none yet.
 func (w *printer) outputAt(index int) *outputRef {
 	w.mu.Lock()
 	defer w.mu.Unlock()

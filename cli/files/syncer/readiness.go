@@ -114,7 +114,7 @@ func (pl *planner) deferUnsettled(ctx context.Context) {
 	}
 }
 
-// inPlaceResult reports whether one of the step's results would replace its source.
+// inPlace reports whether one of the step's results would replace its source.
 func (s *Step) inPlace() bool {
 	return slices.ContainsFunc(s.results, func(r destination) bool { return r.origin == theSource })
 }

@@ -150,9 +150,9 @@ func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T)
 			w.write("a.src", "1")
 			w.wantRun(oneMade)
 			w.keepAsBefore("a.out", "of 0.7.0")
-			w.keepAsBefore("a.mp4", "of a line whose record is gone")
+			w.keepAsBefore("a.mp4", "of a manifest that is gone")
 			w.write(replaced.DirName+"/0123456789abcdef-a.out", "of a workdir")
-			want := []string{"of a line whose record is gone", "of a workdir"}
+			want := []string{"of a manifest that is gone", "of a workdir"}
 			if prepare != nil {
 				other := newWorld(t, "%.out")
 				other.cfg.Dir = w.cfg.Dir
@@ -168,7 +168,7 @@ func TestFileWithoutAKnownLineExpiresOnlyWhereOneLineUsesTheFolder(t *testing.T)
 	}
 }
 
-func TestScheduledLineExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
+func TestScheduledInvocationExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
 	w := newWorld(t, "%.out")
 	w.cfg.ManifestKey = "typed"
 	for _, text := range []string{"1", "2"} {
@@ -181,7 +181,7 @@ func TestScheduledLineExpiresWhatItHasKeptWhenItWasTyped(t *testing.T) {
 	w.wantKept()
 }
 
-// commonFolder is a folder of results that several lines use. Each kept file has a text of its own.
+// commonFolder is a folder of results that several invocations use. Each kept file has a text of its own.
 type commonFolder struct {
 	*testing.T
 	rand   *rand.Rand
@@ -189,7 +189,7 @@ type commonFolder struct {
 	lines  []*world
 	now    time.Time
 	texts  int
-	keeper map[string]*world    // of each text; nil if no line may delete it
+	keeper map[string]*world    // of each text; nil if no invocation may delete it
 	since  map[string]time.Time // when it was kept
 }
 
@@ -219,7 +219,7 @@ func (h *commonFolder) kept() []string {
 	return slices.Collect(maps.Values(contentsIn(h.lines[0].path(replaced.DirName))))
 }
 
-// run runs a line, and checks that it has deleted all of its own files that are old enough, and no others.
+// run runs an invocation, and checks that it has deleted all of its own files that are old enough, and no others.
 func (h *commonFolder) run(w *world) {
 	w.now = h.now
 	_, err := w.sync()
@@ -231,7 +231,7 @@ func (h *commonFolder) run(w *world) {
 		isOverdue := isDue && (*w.cfg.KeepFor == 0 || age > *w.cfg.KeepFor+25*time.Hour) // the folder of a day expires as a whole
 		switch stays := slices.Contains(kept, text); {
 		case !stays && !isDue, stays && isOverdue:
-			h.Fatalf("%s is still there: %t. It is the line's: %t, and %v old\n%s", text, stays, keeper == w, age, &w.said)
+			h.Fatalf("%s is still there: %t. It is the invocation's: %t, and %v old\n%s", text, stays, keeper == w, age, &w.said)
 		case !stays:
 			delete(h.keeper, text)
 		}

@@ -9,11 +9,11 @@ import (
 )
 
 // The ledger decides which attempt of a task counts, and a user may retry a task after the manifest has got its outcome. This file compares the
-// manifest with the ledger, for files and rows alike: before a run is planned, and again when its jobs have ended. Only a later success changes
-// an entry, or a success that ran after an update had changed the work. A retry that still runs, has failed or was cancelled changes nothing, and no
-// run waits for it.
+// manifest with the ledger, for files and rows alike: before a run is planned, and again when its jobs have ended. Only a later success changes an
+// entry, or a success that ran after an update had changed the job's command or inputs. A retry that still runs, has failed or was cancelled changes
+// nothing, and no run waits for it.
 
-// Ledger gives access to the cluster's state of the jobs that a command line has submitted.
+// Ledger gives access to the cluster's state of the jobs that an invocation has submitted.
 type Ledger interface {
 	// Versions returns the stored jobs that a user may have retried. It sends one request, and returns nothing if no cluster answers.
 	Versions(ctx context.Context) map[task.JobID]JobVersion
@@ -29,7 +29,7 @@ type JobVersion struct {
 	Edits task.Edits
 }
 
-// isEditedAt reports whether the attempt with a fencing token may have run after an update had changed the job's work.
+// isEditedAt reports whether the attempt with a fencing token may have run after an update had changed the job's command or inputs.
 func (v JobVersion) isEditedAt(fence task.Fence) bool {
 	return v.Edits.Count > 0 && fence >= v.Edits.Since
 }
@@ -81,8 +81,8 @@ func (f *Folder) checkRetries(ctx context.Context, inv *Invocation) map[string]b
 }
 
 // compareJob updates each entry whose item has a newer success in job. If the entry's outcome is from that job and its inputs are unchanged, it is
-// reopened to fetch the success. Otherwise it is set to run again. Results in place and results that the user has edited stay. An entry that is
-// done also runs again if its task may have had other work than the submitted one. isSettled is false if the next check must compare the job again.
+// reopened to fetch the success. Otherwise it is set to run again. Results in place and results that the user has edited stay. An entry that is done
+// also runs again if its task may have had another cache key than the submitted one. isSettled is false if the next check must compare the job again.
 func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNote, version JobVersion) (isSettled bool, _ error) {
 	successes, err := c.inv.Ledger.Successes(ctx, job)
 	if err != nil {
@@ -142,13 +142,13 @@ func (c *retryCheck) askForSecondPass(e *entry) {
 }
 
 // wasRetriedInPlace reports whether askForSecondPass was called for e, and its item has not run since.
-func (r *manifest) wasRetriedInPlace(e *entry) bool {
-	last, wasRetried := r.retriedInPlace[e.path]
+func (m *manifest) wasRetriedInPlace(e *entry) bool {
+	last, wasRetried := m.retriedInPlace[e.path]
 	return wasRetried && last == e.last
 }
 
-// rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose work may differ from the command line's. It skips
-// the superseded entries, which compareJob has dealt with, and work in place, which would get a second pass.
+// rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose command or inputs may differ from the invocation's.
+// It skips the superseded entries, which compareJob has dealt with, and work in place, which would get a second pass.
 func (c *retryCheck) rerunDrafts(job task.JobID, isDraft func(*entry) bool, superseded []entry) {
 	isSuperseded := map[string]bool{}
 	for _, e := range superseded {
@@ -236,8 +236,8 @@ func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry, retried task
 	})
 }
 
-// isUntouched reports whether e is still an item with the same work, and nobody has touched its source since the submit. A retry reads the source as
-// it is at that moment, so even an edit that was undone may have reached the task.
+// isUntouched reports whether e is still an item with the same cache key, and nobody has touched its source since the submit. A retry reads the
+// source as it is at that moment, so even an edit that was undone may have reached the task.
 func (c *retryCheck) isUntouched(e *entry) bool {
 	item, isListed := c.items[e.path]
 	if !isListed || item.MissingInput != "" || e.cacheKey != item.itemKey(c.inv.CacheKey) {
@@ -248,7 +248,7 @@ func (c *retryCheck) isUntouched(e *entry) bool {
 }
 
 // reopen puts e back into stateSent, awaiting the job of its last attempt, so that the run fetches the newer success. The caller must put e.
-func (r *manifest) reopen(e *entry) {
+func (m *manifest) reopen(e *entry) {
 	if e.state == stateDone && e.stopped == "" {
 		e.oldResults = asHistory(e.oldResults)
 	}
@@ -260,7 +260,7 @@ func (r *manifest) reopen(e *entry) {
 	e.output = nil
 	e.stopped = ""
 	e.note = noteForRerun(e.note)
-	r.reopened[e.path] = true
+	m.reopened[e.path] = true
 }
 
 // forceRerun changes a done or failed entry so that the next plan runs its item. It is for a newer success that may come from another command or
@@ -309,7 +309,7 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 	})
 	r.replan(ctx, unfinished)
 	r.recordSteps(ctx, p, unfinished)
-	for _, some := range r.inv.splitIntoJobs((&Plan{Steps: unfinished}).StepsWith(Start), perJob) {
+	for _, some := range r.inv.splitIntoJobs(stepsWith(unfinished, Start), perJob) {
 		if err := r.runSteps(ctx, some); err != nil {
 			return err
 		}

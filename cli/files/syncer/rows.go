@@ -19,13 +19,13 @@ import (
 // Row is a source that is not a file: a row of a table, a line of a list, or a single command.
 type Row struct {
 	Text      string // as the list has it
-	IsCommand bool   // the command line has no list
+	IsCommand bool   // the invocation has no list
 	Files     []File // the inputs that other rows need not have. Rows with the same long list should share it
 	// Parts is set instead of Files if the row shares a long list with others, but not all its files.
 	Parts *Parts
 }
 
-// Parts are the files of a row in several lists, which may overlap.
+// Parts holds the input files of a row as several lists, which may overlap. Rows can then share a long list without copying it.
 type Parts struct {
 	Lists [][]File
 	Join  func() []File // returns what Row.Files would be. The checksum of a row depends on that order
@@ -39,9 +39,9 @@ func (r *Row) joined() []File {
 	return r.Files
 }
 
-// File is an input.
+// File is an input file of a task.
 type File struct {
-	Name string // as the command line has it
+	Name string // as the invocation has it
 	Path string
 }
 

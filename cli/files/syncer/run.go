@@ -12,11 +12,11 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// Runner does the work.
+// Runner submits and follows the jobs that a Plan needs.
 type Runner interface {
-	// MaxBytes returns how large the sources of one job may be together, if it is for some of these items.
+	// MaxBytes returns the limit on the total size of the sources in one job for any of these items.
 	MaxBytes(ctx context.Context, items []string) int64
-	// Submit starts a job for some items. Each row must be the shard with the number of its place among them. work is Line.Work as it is now.
+	// Submit starts a job for items. The row at index i must become shard i. cacheKey is Invocation.CacheKey, computed again for this job.
 	Submit(ctx context.Context, items []string) (job task.JobID, cacheKey string, err error)
 	// Collect hands the results and failures of a job to d, until the job has ended. For the job of an earlier run, it is no error if the job
 	// or its results are gone. Results that were postponed are no error either.
@@ -143,7 +143,8 @@ func (r *syncRun) sayMissingInputs(p *Plan) {
 	}
 }
 
-// cleanUpRows cleans up after a run over rows: it records the files that the command has written, and compacts the output cache. All jobs must have ended.
+// cleanUpRows cleans up after a run over rows: it records the files that the command has written, and compacts the output cache. All jobs must have
+// ended.
 func (r *syncRun) cleanUpRows(ctx context.Context) {
 	r.written.noteAfterJobs(ctx, r.hashBudget)
 	if err := r.store.compactPacks(); err != nil {
@@ -151,21 +152,21 @@ func (r *syncRun) cleanUpRows(ctx context.Context) {
 	}
 }
 
-// splitIntoJobs partitions steps into jobs: with Divide if that is set, and otherwise into chunks of perJob.
-func (l *Invocation) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
-	if l.Partition == nil {
+// splitIntoJobs partitions steps into jobs: with Partition if that is set, and otherwise into chunks of perJob.
+func (inv *Invocation) splitIntoJobs(steps []*Step, perJob int) [][]*Step {
+	if inv.Partition == nil {
 		return slices.Collect(slices.Chunk(steps, perJob))
 	}
 	byName := map[string]*Step{}
 	for _, s := range steps {
 		byName[s.Name] = s
 	}
-	return task.Map(l.Partition(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
+	return task.Map(inv.Partition(slices.Sorted(maps.Keys(byName))), func(names []string) []*Step {
 		return task.Map(names, func(name string) *Step { return byName[name] })
 	})
 }
 
-// continueJobs deals with the jobs of earlier runs. It cancels the outdated ones, and collects the results of those that p continues. If there were
+// continueJobs deals with the jobs of earlier runs. It cancels the stale ones, and collects the results of those that p continues. If there were
 // any to collect, it replaces *p with a new plan.
 func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 	wanted := r.continuedByJob(p.Steps)
@@ -196,7 +197,7 @@ func (r *syncRun) continueJobs(ctx context.Context, p *Plan) error {
 // continuedByJob groups the steps with the action Continue by their jobs.
 func (r *syncRun) continuedByJob(steps []*Step) map[task.JobID][]*Step {
 	byJob := map[task.JobID][]*Step{}
-	for _, s := range (&Plan{Steps: steps}).StepsWith(Continue) {
+	for _, s := range stepsWith(steps, Continue) {
 		job := r.manifest.get(s.source.path).job
 		byJob[job] = append(byJob[job], s)
 	}
@@ -218,7 +219,7 @@ func (r *syncRun) collectContinued(ctx context.Context, steps []*Step) error {
 func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
 	defer r.scanner.beginScan()()
 	left := r.hashBudget
-	for _, s := range (&Plan{Steps: steps}).StepsWith(Keep, Adopt, Refuse) {
+	for _, s := range stepsWith(steps, Keep, Adopt, Refuse) {
 		e := r.manifest.get(s.source.path)
 		switch s.Action {
 		case Refuse:
@@ -243,7 +244,8 @@ func (r *syncRun) recordSteps(ctx context.Context, p *Plan, steps []*Step) {
 	}
 }
 
-// recordKeyAlias stores Line.Unnamed for Line.Work in the manifest, so that a later run recognises the same work after its folders were renamed.
+// recordKeyAlias stores the mapping from CacheKey to KeyWithoutDirs in the manifest, so that a later run recognises the same command after its
+// folders were renamed.
 func (r *syncRun) recordKeyAlias(inv *Invocation) {
 	e := entry{path: inv.CacheKey, state: stateMeta, note: inv.KeyWithoutDirs}
 	if old := r.manifest.entries[e.key()]; inv.KeyWithoutDirs != "" && (old == nil || old.note != e.note) {
@@ -279,8 +281,8 @@ func (r *syncRun) adopt(ctx context.Context, e *entry, s *Step, left *hashBudget
 	s.results = nil // a whole library may be adopted at once
 }
 
-// refreshEntry gives e the current stamp of a source whose results are up to date. If the source is itself the result of this work in place, it also
-// records it as such.
+// refreshEntry gives e the current stamp of a source whose results are up to date. If the source is itself the in-place result of the current cache
+// key, it also records the source as a result.
 func (r *syncRun) refreshEntry(e *entry, s *Step, inv *Invocation) {
 	if !r.owners.wasApplied(inv, s.Item, s.source.sum) {
 		e.Stamp = s.source.Stamp
@@ -295,17 +297,6 @@ func (r *syncRun) refreshEntry(e *entry, s *Step, inv *Invocation) {
 // sortedSet returns the union of lists, sorted and without duplicates.
 func sortedSet(lists ...[]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
-}
-
-// stillReady checks the sources of steps again, because the plan may be hours old. It changes the action of those that have changed or cannot be
-// sent, and returns the steps that still start.
-func (sc *scanner) stillReady(steps []*Step) []*Step {
-	defer sc.beginScan()()
-	for _, s := range steps {
-		sc.recheckSource(s)
-		sc.checkSendable(s)
-	}
-	return (&Plan{Steps: steps}).StepsWith(Start)
 }
 
 func namesOf(steps []*Step) []string { return task.Map(steps, func(s *Step) string { return s.Name }) }
@@ -330,15 +321,18 @@ func (r *syncRun) runSteps(ctx context.Context, steps []*Step) error {
 	return nil
 }
 
-// readyAmong returns the steps that still start after stillReady has checked their sources again. It reports the refused steps as failed.
+// readyAmong checks the sources of steps again, because the plan may be hours old, and returns the steps that still start. It changes the action of
+// those that have changed or cannot be sent, and reports the refused steps as failed.
 func (r *syncRun) readyAmong(steps []*Step) []*Step {
-	ready := r.scanner.stillReady(steps)
+	defer r.scanner.beginScan()()
 	for _, s := range steps {
+		r.scanner.recheckSource(s)
+		r.scanner.checkSendable(s)
 		if s.Action == Refuse {
 			r.failed[s.source.path] = s.Why
 		}
 	}
-	return ready
+	return stepsWith(steps, Start)
 }
 
 // runJob submits one job for steps, saves in the manifest that their entries await it, and collects its results.
@@ -376,8 +370,8 @@ func (r *syncRun) runJob(ctx context.Context, steps []*Step) error {
 	return err
 }
 
-// resubmitUnchanged handles the failed submit of steps by running a job without the sources that have changed during the upload. If none has changed,
-// it returns err, the error of the submit.
+// resubmitUnchanged handles a failed submit. If some sources have changed during the upload, it runs a job for the other steps. Otherwise it returns
+// err, the error of the submit.
 func (r *syncRun) resubmitUnchanged(ctx context.Context, steps []*Step, err error) error {
 	rest := r.readyAmong(steps)
 	switch {

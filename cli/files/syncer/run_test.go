@@ -108,7 +108,7 @@ func TestTwoSourcesDoNotShareAResult(t *testing.T) {
 	w.wantFile("a.out", "w(2)")
 }
 
-func TestLineNoticesThatAnotherHasReplacedItsResult(t *testing.T) {
+func TestInvocationNoticesThatAnotherHasReplacedItsResult(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	for _, line := range []string{"x", "y", "x"} {
 		w.cfg.ManifestKey, w.work = line, line
@@ -117,7 +117,7 @@ func TestLineNoticesThatAnotherHasReplacedItsResult(t *testing.T) {
 	}
 }
 
-func TestTwoLinesDoNotFeedEachOther(t *testing.T) {
+func TestTwoInvocationsDoNotFeedEachOther(t *testing.T) {
 	for _, result := range []string{"%-LINE.src", "%.src"} {
 		w := syncedWorld(t, "%.out")
 		w.cfg.Force, w.cfg.SecondPass = true, true

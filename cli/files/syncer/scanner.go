@@ -8,8 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// scanner stats and hashes sources and results. It lets a row or a folder stand for a file (rows.go, tree.go), and caches large sources and long lists of files
-// (scancache.go). It writes nothing.
+// scanner stats and hashes sources and results. It lets a row or a folder stand for a file (rows.go, tree.go), and caches large sources and long
+// lists of files (scancache.go). It writes nothing.
 type scanner struct {
 	paths   *pathResolver
 	rows    map[string]*Row  // by their manifest paths; nil until it is needed

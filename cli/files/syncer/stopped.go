@@ -10,8 +10,8 @@ import (
 // A task may succeed although it was told to stop, or although a program that read its output was killed. What it has left may be cut off,
 // and no check would show that. So the manifest notes it, and such a result never replaces its source, nor any file that is not kept.
 
-// NoteStopped notes that an item's task has succeeded after it was told to stop, so that its results may be incomplete. An empty reason is ignored. Call
-// it before Expect and RecordOutput, if possible.
+// NoteStopped notes that an item's task has succeeded after it was told to stop, so that its results may be incomplete. An empty reason is ignored.
+// Call it before Expect and RecordOutput, if possible.
 func (d *Delivery) NoteStopped(item string, reason task.StopReason) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -27,7 +27,8 @@ func (d *Delivery) NoteStopped(item string, reason task.StopReason) {
 	}
 }
 
-// Withhold rejects the results of an item that was Stopped, because one of them would replace the task's input file with the name input.
+// Withhold rejects the results of an item whose task was stopped (see NoteStopped), because one of them would replace the task's input file with the
+// name input.
 func (d *Delivery) Withhold(item, input string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

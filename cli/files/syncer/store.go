@@ -20,7 +20,7 @@ type store struct {
 	cfg            *Config
 	manifest       *manifest // nil until read is called
 	packs          *packs
-	formerManifest string // the path of the manifest of Config.FormerKey, or ""
+	formerManifest string // the path of the manifest of Config.FormerManifestKey, or ""
 	unlocks        []func()
 }
 
@@ -32,21 +32,21 @@ func newStore(cfg *Config) *store {
 	return st
 }
 
-// ManifestDir is the folder beside the results that holds one manifest for each command line.
+// ManifestDir is the folder beside the results that holds one manifest for each invocation.
 const ManifestDir = ".lanjobs-sync"
 
 const manifestSuffix = ".record"
 
-// manifestBase returns the path, without a suffix, of the manifest and the lock file for a Config.Key in the result folder dir.
+// manifestBase returns the path, without a suffix, of the manifest and the lock file for a Config.ManifestKey in the result folder dir.
 func manifestBase(dir, key string) string { return filepath.Join(dir, ManifestDir, Digest(key)) }
 
-// HasManifest reports whether the result folder dir has a manifest for a Config.Key, so that this command line has run there before.
+// HasManifest reports whether the result folder dir has a manifest for a Config.ManifestKey, so that this invocation has run there before.
 func HasManifest(dir, key string) bool {
 	_, err := os.Stat(manifestBase(dir, key) + manifestSuffix)
 	return err == nil
 }
 
-// lockAll locks the manifests of Config.Key and Config.FormerKey. It waits while another run holds either lock.
+// lockAll locks the manifests of Config.ManifestKey and Config.FormerManifestKey. It waits while another run holds either lock.
 func (st *store) lockAll(ctx context.Context) error {
 	keys := []string{st.cfg.ManifestKey}
 	if st.formerManifest != "" {
@@ -129,7 +129,7 @@ func (st *store) close() {
 	st.unlocks = nil
 }
 
-// otherManifests reads the manifests of the other command lines that write into the folder, and skips unreadable ones.
+// otherManifests reads the manifests of the other invocations that write into the folder, and skips unreadable ones.
 func (st *store) otherManifests() (others []*manifest) {
 	dir := filepath.Dir(st.manifest.path)
 	list, _ := os.ReadDir(dir) // without a manifest, a file counts as the user's, which is safe
@@ -145,7 +145,7 @@ func (st *store) otherManifests() (others []*manifest) {
 	return others
 }
 
-// mayHaveOtherManifests reports whether the folder has a manifest besides this command line's current and former one, or cannot be listed.
+// mayHaveOtherManifests reports whether the folder has a manifest besides this invocation's current and former one, or cannot be listed.
 func (st *store) mayHaveOtherManifests() bool {
 	dir := filepath.Dir(st.manifest.path)
 	list, err := os.ReadDir(dir)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// Summary counts the files of a folder after a run.
+// Summary counts the items of an invocation after a run.
 type Summary struct {
 	Done          int // up to date
 	Doubtful      int // their results may not be whole; see Plan.Doubts
@@ -21,11 +21,11 @@ type Summary struct {
 	Failed        int
 	NewlyFailed   int // those of Failed that this run has reported
 	Jobs          int // started or continued
-	WithoutOutput int // the rows for which Line.Printer has got no output
+	WithoutOutput int // the rows for which Invocation.Printer has got no output
 
 	// IsMixed means that the inputs of all items have changed during the run, so that its results may come from different ones.
 	IsMixed bool
-	// IsOfEarlierRun means that a command with Line.IsAlwaysDue has only continued the job of an earlier run.
+	// IsOfEarlierRun means that a command with Invocation.AlwaysRuns has only continued the job of an earlier run.
 	IsOfEarlierRun bool
 
 	SourceBytes, ResultBytes int64 // of the files of Made
@@ -43,9 +43,6 @@ type Failure struct {
 func (s Summary) IsUpToDate() bool {
 	return s.Failed+s.Waiting+s.Doubtful+s.WithoutOutput == 0 && !s.IsMixed
 }
-
-// Idle reports whether the run had nothing to do and nothing to report.
-func (s Summary) Idle() bool { return s.Jobs == 0 && s.NewlyFailed == 0 }
 
 // shownFiles is how many files of each kind a run lists by name.
 const shownFiles = 20

@@ -24,7 +24,7 @@ type sweep struct {
 	*world
 	rand      *rand.Rand
 	rows      []string
-	quiet     bool // the line prints no answers
+	quiet     bool // the invocation prints no answers
 	isTable   bool // it prints them at its end
 	lacking   bool // each row lacks a file
 	searches  int  // for the results of a row

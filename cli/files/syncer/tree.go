@@ -3,7 +3,6 @@ package syncer
 import (
 	"context"
 	"errors"
-	"os"
 
 	"lanjobs/task"
 	"lanjobs/task/folders/folderitem"
@@ -23,7 +22,7 @@ func (f *Folder) AddFolderItem(dir string, results []string) {
 	f.scanner.trees[f.paths.rel(dir)] = &tree{dir, results}
 }
 
-// treeOf returns nil unless the item is a folder.
+// treeOf returns the tree of an item that is a folder, and nil for any other item.
 func (sc *scanner) treeOf(i Item) *tree {
 	if sc.trees == nil {
 		return nil
@@ -31,14 +30,15 @@ func (sc *scanner) treeOf(i Item) *tree {
 	return sc.trees[sc.paths.rel(i.Path)]
 }
 
-// StampOfSource is StampOf for a file or a whole folder.
+// StampOfSource returns the stamp of a file, or the combined stamp of all files in a folder.
 func StampOfSource(path string) (Stamp, error) {
-	if info, err := os.Stat(path); err == nil && info.IsDir() {
+	if isDir(path) {
 		return (&tree{dir: path}).stamp()
 	}
 	return StampOf(path)
 }
 
+// stamp lists the folder recursively, and returns the combined stamp of its files.
 func (t *tree) stamp() (Stamp, error) {
 	listing, err := folderitem.ReadPath(t.dir, t.results)
 	if err != nil {
@@ -48,7 +48,7 @@ func (t *tree) stamp() (Stamp, error) {
 	return Stamp{Size: size, Modified: modified}, nil
 }
 
-// sum returns "" if the folder cannot be read, or changes meanwhile.
+// sum returns a checksum of the folder's content, or "" if the folder cannot be read or changes meanwhile.
 func (t *tree) sum(ctx context.Context) task.Sum {
 	listing, err := folderitem.ReadPath(t.dir, t.results)
 	if err != nil {
@@ -58,7 +58,7 @@ func (t *tree) sum(ctx context.Context) task.Sum {
 	return sum
 }
 
-// checkSendable is scanner.checkSendable for the content of a folder.
+// checkSendable sets the step to Wait if the folder is changing or has a locked file, and to Refuse if it cannot be read or sent.
 func (t *tree) checkSendable(s *Step) {
 	listing, err := folderitem.ReadPath(t.dir, t.results)
 	if err == nil {

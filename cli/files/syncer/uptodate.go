@@ -94,8 +94,8 @@ func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
 	return upToDate
 }
 
-// resultsExist reports whether all recorded results of an item are still there. A result that the user has edited counts. One that another command
-// line, source or job has replaced does not.
+// resultsExist reports whether all recorded results of an item are still there. A result that the user has edited counts. A result that another
+// invocation, source or job has replaced does not.
 func (sf *staleFilter) resultsExist(ctx context.Context, item Item, results []snapshot) bool {
 	for _, r := range results {
 		there, err := sf.scanner.fileAt(r.path)

@@ -10,14 +10,14 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// A task reads some inputs from the folder, at a time that nobody knows. If such a file changes during the job, and changes back, its content
-// does not show which version a task has read. Its date does. So a result that arrives after that date has changed is delivered, but the
-// manifest has it as outdated. chmod does not count: a command may well begin with chmod +x.
+// Tasks read the watched files straight from the folder, at unknown times. If such a file changes during the job and changes back, only its mtime
+// shows that a task may have read another version. So a result that arrives after that mtime has changed is delivered, but recorded as stale. The
+// ctime does not count: a command may well begin with chmod +x.
 //
-// A command may also name its own output, and write the same bytes into it at each run. So if a file other than its script gets a new date
-// with the same content in two jobs of a row, one after the other, the second one counts.
+// A command may also name its own output, and write the same bytes to it in each run. So if a file other than the script gets a new mtime with the
+// same content in two consecutive jobs of a row, the result of the second job counts as up to date.
 
-// These are the values of entry.work for entries whose tasks may have read other inputs than the command line has. No command line has them, so the
+// These sentinel values of entry.cacheKey mark entries whose tasks may have read other inputs than recorded. No real cache key equals them, so the
 // items run again.
 const (
 	unknownKey   = "unknown"
@@ -65,15 +65,15 @@ func (w watch) changedSince(earlier watch) (files []File) {
 }
 
 // watchedChangedSince reports whether a watched file has changed since the job of an entry was submitted.
-func (l *Invocation) watchedChangedSince(e *entry) bool {
-	return strings.HasPrefix(e.note, watchPrefix) && e.note != l.watch.note
+func (inv *Invocation) watchedChangedSince(e *entry) bool {
+	return strings.HasPrefix(e.note, watchPrefix) && e.note != inv.watch.note
 }
 
 // filesPerItem is how many watched files are checked for each item that ends. With more files, one check covers several items.
 const filesPerItem = 16
 
-// queueFinished queues a finished step for confirmEnded, and calls that when enough steps have gathered to amortize the check of the watched files. The
-// manifest must not be saved while steps are queued.
+// queueFinished queues a finished step for confirmFinished, and calls that when enough steps have gathered to amortize the check of the watched
+// files. The manifest must not be saved while steps are queued.
 func (d *Delivery) queueFinished(s *Step) {
 	d.unconfirmed = append(d.unconfirmed, s)
 	if len(d.unconfirmed)*filesPerItem >= len(d.watch.files) {
@@ -81,7 +81,7 @@ func (d *Delivery) queueFinished(s *Step) {
 	}
 }
 
-// confirmFinished checks the watched files, and empties the queue of finished steps. It marks their items as outdated if their tasks may have read other
+// confirmFinished checks the watched files, and empties the queue of finished steps. It marks their items as stale if their tasks may have read other
 // inputs, and otherwise drops their undo entries.
 func (d *Delivery) confirmFinished() {
 	if len(d.unconfirmed) == 0 {
@@ -120,18 +120,18 @@ func (d *Delivery) checkWatched() {
 	d.inputsChanged = len(d.run.inv.withoutRewritten(changed)) > 0
 }
 
-// withoutRewritten filters out, in place, the files that the command may have rewritten with the same content: those that still have their checksum
-// in MayBeOutputs.
-func (l *Invocation) withoutRewritten(files []File) []File {
-	return slices.DeleteFunc(files, func(file File) bool { return hasSum(context.Background(), file.Path, l.MayBeOutputs[file.Name]) })
+// withoutRewritten removes from files, in place, those that still have their checksum in MayBeOutputs. The command has probably rewritten them with
+// the same content.
+func (inv *Invocation) withoutRewritten(files []File) []File {
+	return slices.DeleteFunc(files, func(file File) bool { return hasSum(context.Background(), file.Path, inv.MayBeOutputs[file.Name]) })
 }
 
 func namesOfFiles(files []File) []string {
 	return task.Map(files, func(file File) string { return file.Name })
 }
 
-// warnInputsChanged warns that watched files have changed during the job. It does so once per run, and immediately, because the user may prefer to start
-// afresh.
+// warnInputsChanged warns that watched files have changed during the job. It does so once per run, and immediately, because the user may prefer to
+// start afresh.
 func (d *Delivery) warnInputsChanged() {
 	const shown = 5
 	if len(d.run.changed) > 0 {
@@ -143,7 +143,7 @@ func (d *Delivery) warnInputsChanged() {
 		wording.FirstFew(task.Map(d.changed, task.ShowFile), shown, ", "))
 }
 
-// markStale makes the next run repeat a finished item, by setting its entry's work to unknownWork or rewrittenWork.
+// markStale makes the next run repeat a finished item, by setting its entry's cache key to the sentinel unknownKey or rewrittenKey.
 func (d *Delivery) markStale(s *Step, cacheKey string) {
 	e := d.run.manifest.get(s.source.path)
 	e.cacheKey = cacheKey

@@ -48,7 +48,7 @@ type world struct {
 	// large makes all files count as too large to be read only for their checksums.
 	large   bool
 	unnamed string
-	// unpredictable means that the line does not tell the names of results, as with a wildcard.
+	// unpredictable means that the invocation does not tell the names of results, as with a wildcard.
 	unpredictable bool
 	// resultsInDir puts results into cfg.Dir also if their names are those of sources.
 	resultsInDir bool
@@ -57,13 +57,13 @@ type world struct {
 	checker          Checker
 	// leavesEmpty, if set, reports whether the command makes a result empty.
 	leavesEmpty func(name string) bool
-	redirected  []string        // as in Line
+	redirected  []string        // as in Invocation
 	stop        task.StopReason // why the tasks were told to stop
 	madeOutside func(ctx context.Context, item Item, path string, except task.Sum) *ExternalResult
-	extra       Item  // has the Extra and the WasExtra of all items
+	extra       Item  // has the ExtraDigest and the MatchesLegacyExtra of all items
 	plan        *Plan // of the latest run
 	ledger      *fakeLedger
-	accept      []string // the names for Line.Accept
+	accept      []string // the names for Invocation.Accept
 }
 
 type fakeJob struct {

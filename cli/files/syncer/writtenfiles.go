@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// A command that runs in this folder may name a file in order to write it, as in --out fit.json. Only a file that appears during a job is
-// known to be such a one. If it changes outside a job, somebody else has written it, and it is an input from then on.
+// A command that runs in this folder may name a file in order to write it, as in --out fit.json. A file counts as such output only if it first
+// appears during a job. If it later changes outside a job, somebody else has written it, and it is an input from then on.
 
 // WrittenFiles tracks the files that a command names in order to write them, so that they do not count as inputs.
 type WrittenFiles struct {
@@ -55,8 +55,8 @@ func (w *WrittenFiles) anyExists() bool {
 	return false
 }
 
-// unconfirmedMark is the work of a written file that has got another date, and of which 0.8.0 has noted no checksum. It stays a written file only if
-// the next job writes it.
+// unconfirmedMark is stored in entry.cacheKey for a written file whose mtime has changed, and for which 0.8.0 has recorded no checksum. The file
+// stays a written file only if the next job writes it.
 const unconfirmedMark = "unsure"
 
 // MayWrite takes the paths that the next job's command names, and marks as being written those that do not exist yet or are known as its output.

@@ -1,12 +1,15 @@
-// Package series describes a line with --sync to package syncer, which decides what runs: the files that jobfile.Survey lists, their results, and
-// the digest of the work. A Gate then tells that package whose results arrive, and a Ledger which tasks were retried.
+// Package series adapts one "lanjobs run --sync" invocation to package syncer, which decides what runs. A Series builds a syncer.Invocation: the
+// items, the paths of their results, and the cache key. A Gate then maps the results of a job back to their items, and a Ledger reports the tasks
+// that were retried. The doc of package syncer defines the terms.
 //
-// The rows of --csv and --lines, and a single command, are Rows: rows.go describes them, rowids.go names them, and rowwork.go and named.go
-// find their inputs. ownfiles.go lists the files that are sent for one item. work.go computes the digest of the work, without the results
-// that sentresults.go recognizes.
-// compared.go says which inputs a line cannot compare, and outside.go which of its results other jobs have made. ownresults.go keeps what
-// a line writes from counting as its input.
+// The items are either files and folders (series.go, folders.go) or rows: those of --csv and --lines, or the one empty row of a single command
+// (rows.go, rowids.go).
 //
-// It does not know whether the line has a command, a job file or a folder of videos, and submits nothing. Records beside the results store
-// its keys and digests, so these must stay the same in later releases.
+// Most of the package decides what counts as an input. Shared inputs go to all tasks, and are part of the cache key (cachekey.go, rowinputs.go,
+// dirnames.go). Item files go to one task, through a placeholder in --files (itemfiles.go, extra.go, siblings.go). Rows also read the files that
+// their arguments name (argfiles.go). What the invocation itself writes is no input (sentresults.go, ownresults.go, reports.go, log.go). coverage.go
+// lists the inputs that cannot be tracked.
+//
+// The package submits nothing, and does not know whether the job comes from a command, a job file or a folder of videos. Manifests store its keys and
+// digests, so these must stay the same in later releases.
 package series

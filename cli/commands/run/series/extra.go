@@ -12,7 +12,8 @@ import (
 	"lanjobs/task"
 )
 
-// addExtraDigests tells the items of a line about the files that placeholders in --files send for them.
+// addExtraDigests sets the ExtraDigest of each item from its item files, leaving out the invocation's own output. An item whose files cannot be
+// listed or read gets MissingInput instead.
 func (s *Series) addExtraDigests(ctx context.Context, f *syncer.Folder, inv *syncer.Invocation) error {
 	x := newExtraHasher(func(path string) (task.Sum, error) { return s.inputSum(ctx, f, path) })
 	former := newExtraHasher(func(path string) (task.Sum, error) { return f.Inputs.SharedSum(ctx, path) })
@@ -42,21 +43,21 @@ func (s *Series) addExtraDigests(ctx context.Context, f *syncer.Folder, inv *syn
 	return nil
 }
 
-// extraHasher computes syncer.Item.Extra, a digest of the contents of an item's other files. It leaves out their names, which change when the
-// sources move. Records store it in one of two forms:
+// extraHasher computes Item.ExtraDigest, a digest of the contents of an item's files. It leaves out their names, which change when the
+// sources move. Manifests store it in one of two forms:
 //
-//   - The plain form is the digest of all their checksums, in the order of their names.
+//   - The flat form is the digest of all their checksums, in the order of their names.
 //   - The chained form is for items that share a long list, but not all of their other files. With --files '{//}', for example, each item has
-//     all files of its folder but itself, so the plain form would cost items × files. Version 0.8.0 has stored the plain form for these too.
+//     all files of its folder but itself, so the flat form would cost items × files. Version 0.8.0 has stored the flat form for these too.
 type extraHasher struct {
 	readSum func(path string) (task.Sum, error)
 	sums    map[string]task.Sum // of the files in long lists, by their paths
-	// The keys of these maps are the first files of long lists.
+	// These cache the digests of long lists. The address of its first element identifies a list.
 	plain  map[*syncer.File]string
 	chains map[*syncer.File]*listHashes
 }
 
-// chainedMark begins the chained form. No digest has this letter.
+// chainedMark is the prefix of the chained form. A flat digest is hexadecimal, so it never has this letter.
 const chainedMark = "x"
 
 func newExtraHasher(readSum func(path string) (task.Sum, error)) *extraHasher {
@@ -65,13 +66,14 @@ func newExtraHasher(readSum func(path string) (task.Sum, error)) *extraHasher {
 
 func isLong(files []syncer.File) bool { return len(files) >= longList }
 
-// searchItem returns the index of an item in a sorted list, and whether the list has it.
+// searchItem does a binary search for the item's own file in a list sorted by name. It returns the index, and whether the file was found.
 func searchItem(item *syncer.Item, files []syncer.File) (int, bool) {
 	byName := func(file syncer.File, name string) int { return strings.Compare(file.Name, name) }
 	return slices.BinarySearchFunc(files, item.Name, byName)
 }
 
-// setDigest sets the Extra of an item that gets some lists of files.
+// setDigest sets item.ExtraDigest from lists of item files, in the flat or the chained form. With the chained form, it also lets the item match a
+// flat digest that an earlier release has stored.
 func (x *extraHasher) setDigest(item *syncer.Item, lists [][]syncer.File) (err error) {
 	if !slices.ContainsFunc(lists, isLong) {
 		item.ExtraDigest, err = x.flatDigest(item.Path, mergeSorted(lists))
@@ -95,7 +97,8 @@ func (x *extraHasher) setDigest(item *syncer.Item, lists [][]syncer.File) (err e
 	return err
 }
 
-// allowLegacyDigest lets an item also have the Extra of some lists with the line's own files in them, which versions up to 0.9.0 have stored.
+// allowLegacyDigest makes the item also match the digest of the unfiltered lists, which include the invocation's own output. Releases up to 0.9.0
+// stored that digest, and an upgrade must cause no rerun.
 func (x *extraHasher) allowLegacyDigest(item *syncer.Item, lists [][]syncer.File) {
 	filtered := *item
 	unfiltered := sync.OnceValues(func() (syncer.Item, error) {
@@ -112,7 +115,7 @@ func (x *extraHasher) allowLegacyDigest(item *syncer.Item, lists [][]syncer.File
 	}
 }
 
-// flatDigest returns the plain form for all files but the one at a path.
+// flatDigest returns a digest of the checksums of files, in order, skipping the file at the path except. It returns "" if no file is left.
 func (x *extraHasher) flatDigest(except string, files []syncer.File) (string, error) {
 	sumOf := x.readSum
 	if isLong(files) {
@@ -135,8 +138,7 @@ func (x *extraHasher) flatDigest(except string, files []syncer.File) (string, er
 	return syncer.Digest(fmt.Sprint(sums)), nil
 }
 
-// sharedFlatDigest returns the digest of the checksums in a long list that has none of its items. That is the same for all items, so it is
-// computed once.
+// sharedFlatDigest is flatDigest, memoized, for a long list that does not contain the item's own file and so has the same digest for all items.
 func (x *extraHasher) sharedFlatDigest(item string, files []syncer.File) (extra string, err error) {
 	extra = x.plain[&files[0]]
 	if extra == "" {
@@ -146,7 +148,7 @@ func (x *extraHasher) sharedFlatDigest(item string, files []syncer.File) (extra 
 	return extra, err
 }
 
-// cachedSum is readSum for a file that is needed again.
+// cachedSum returns the checksum of a file, and calls readSum only once for each path.
 func (x *extraHasher) cachedSum(path string) (sum task.Sum, err error) {
 	sum = x.sums[path]
 	if sum == "" {
@@ -156,8 +158,8 @@ func (x *extraHasher) cachedSum(path string) (sum task.Sum, err error) {
 	return sum, err
 }
 
-// chainedDigest returns a digest of the digests of the lists. They are in the order of their files' names, so the order of the patterns does
-// not matter, but two lists cannot swap their contents unnoticed.
+// chainedDigest hashes each list separately, without the item's own file, and returns a digest of those hashes. The lists are first sorted by file
+// name, so the order of the --files patterns does not matter, but two lists cannot swap their contents unnoticed.
 func (x *extraHasher) chainedDigest(item *syncer.Item, lists [][]syncer.File) (string, error) {
 	lists = slices.Clone(lists)
 	slices.SortStableFunc(lists, func(a, b []syncer.File) int { return strings.Compare(firstOtherName(item, a), firstOtherName(item, b)) })
@@ -172,7 +174,7 @@ func (x *extraHasher) chainedDigest(item *syncer.Item, lists [][]syncer.File) (s
 	return chainedMark + syncer.Digest(strings.Join(digests, " ")), nil
 }
 
-// firstOtherName returns the name of the first file of a list that is not the item, or "".
+// firstOtherName returns the name of the first file in files that is not the item's own, or "".
 func firstOtherName(item *syncer.Item, files []syncer.File) string {
 	for _, file := range files {
 		if file.Name != item.Name {
@@ -182,8 +184,8 @@ func firstOtherName(item *syncer.Item, files []syncer.File) string {
 	return ""
 }
 
-// digestWithout returns a digest of a list without an item. For a long list, it joins the tallies of the files before the item and of those
-// after it, which the other items mostly share. It does not depend on the place of the item, which changes when the item is renamed.
+// digestWithout returns a digest of files without the item's own file. For a long list, it combines the cached hashes of the prefix before that file
+// and of the suffix after it, in amortized constant time. The digest does not depend on the item's index, which a rename would change.
 func (x *extraHasher) digestWithout(item *syncer.Item, files []syncer.File) (string, error) {
 	if !isLong(files) {
 		return x.flatDigest(item.Path, files)
@@ -209,16 +211,16 @@ func (x *extraHasher) digestWithout(item *syncer.Item, files []syncer.File) (str
 	return fmt.Sprintf("%x", head.xor(tail)), err
 }
 
-// xorHash is a digest of some files, each at its place in a list. Tallies can be joined in any order.
+// xorHash is an incremental hash of a list: the XOR of one SHA-256 for each index and checksum. Parts can be combined in any order.
 type xorHash [sha256.Size]byte
 
-// hashAt returns the tally of one file.
+// hashAt returns the xorHash of a single file at an index of a list.
 func (x *extraHasher) hashAt(file syncer.File, index int) (xorHash, error) {
 	sum, err := x.cachedSum(file.Path)
 	return sha256.Sum256(fmt.Appendf(nil, "%d %s", index, sum)), err
 }
 
-// xor joins two tallies. Equal files do not cancel each other out, because their places differ.
+// xor combines two hashes. Equal files do not cancel each other out, because their indexes differ.
 func (t xorHash) xor(other xorHash) xorHash {
 	for i := range t {
 		t[i] ^= other[i]
@@ -226,13 +228,14 @@ func (t xorHash) xor(other xorHash) xorHash {
 	return t
 }
 
-// listHashes has the tallies of the first and of the last files of a list.
+// listHashes caches the hashes of the prefixes (heads) and suffixes (tails) of one list.
 type listHashes struct{ heads, tails prefixHashes }
 
-// prefixHashes has at index i the tally of the first i+1 files of a sequence.
+// prefixHashes is a lazily filled prefix sum: element i is the xorHash of the first i+1 files.
 type prefixHashes []xorHash
 
-// prefix returns the tally of the first n files. It asks for no others, so a large source is not read for its own sake.
+// prefix returns the hash of the first n files, and extends the cache as needed. It reads no file beyond n, so a large source is not hashed just for
+// its own digest.
 func (r *prefixHashes) prefix(n int, hashAt func(i int) (xorHash, error)) (xorHash, error) {
 	for i := len(*r); i < n; i++ {
 		next, err := hashAt(i)
@@ -244,6 +247,7 @@ func (r *prefixHashes) prefix(n int, hashAt func(i int) (xorHash, error)) (xorHa
 	return r.cached(n), nil
 }
 
+// cached returns the hash of the first n files, which must already be in the cache.
 func (r *prefixHashes) cached(n int) xorHash {
 	if n == 0 {
 		return xorHash{}

@@ -140,7 +140,7 @@ func TestExtrasOfOneFolderCostInProportionToItsFiles(t *testing.T) {
 	})
 }
 
-func TestExtraThatHadTheLinesOwnFilesStillCounts(t *testing.T) {
+func TestExtraThatHadTheInvocationsOwnFilesStillCounts(t *testing.T) {
 	for _, count := range []int{3, 2 * longList} {
 		c := contents{}
 		all := c.add("in", count)

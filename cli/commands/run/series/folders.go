@@ -12,7 +12,8 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// addFolders tells package syncer which items are folders.
+// addFolders registers the items that are folders with f, and makes the invocation partition its jobs by their file counts. It drops a folder that
+// contains the results of the other items.
 func (s *Series) addFolders(f *syncer.Folder, inv *syncer.Invocation) error {
 	if len(s.Folders) == 0 {
 		return nil

@@ -11,10 +11,10 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// variablePart matches what differs between the results of one pattern: a variable, a wildcard, a class or a list.
+// variablePart matches the parts of a result pattern that differ between results: a variable, a wildcard, a character class or a brace list.
 const variablePart = `\$\{[^}]*\}|\*\*/|[*?]|\[[^]]*\]|\{[^}]*\}`
 
-// addKinds sets KindOf and Redirected. Results are of one kind if the same patterns match them. Behind a wildcard, they also need the same extension.
+// addKinds sets inv.KindOf and inv.Redirected, which the syncer uses to tell marker files from results that are empty by accident.
 func (s *Series) addKinds(inv *syncer.Invocation) {
 	patterns, _ := s.itemPatterns(s.Files)
 	inv.KindOf = kindClassifier(s.Into, patterns)
@@ -22,6 +22,8 @@ func (s *Series) addKinds(inv *syncer.Invocation) {
 	inv.Redirected = redirectedKinds(script, s.Into, inv.KindOf)
 }
 
+// kindClassifier returns a function that maps the path of a result in dir to its kind. Two results have the same kind if the same patterns match them
+// and, where the pattern's file name has a wildcard, they have the same extension.
 func kindClassifier(dir string, patterns []string) func(result string) string {
 	shapes := make([]*regexp.Regexp, len(patterns))
 	for i, pattern := range patterns {
@@ -43,7 +45,7 @@ func kindClassifier(dir string, patterns []string) func(result string) string {
 	}
 }
 
-// patternRegexp returns an expression that matches the results of a pattern for all items.
+// patternRegexp compiles a result pattern to a regexp that matches the results of any item.
 func patternRegexp(pattern string) *regexp.Regexp {
 	fixed := regexp.MustCompile(variablePart).Split(path.Clean(strings.ToValidUTF8(pattern, "?")), -1)
 	for i, text := range fixed {
@@ -58,7 +60,7 @@ const (
 )
 
 // redirectedKinds returns the kinds of the results into which a script redirects output. ": > FILE" has no output, and only leaves a marker.
-// It does not ask shell.OutlineOf: its answer decides which empty results a record takes as done, also for scripts of cmd and PowerShell.
+// It does not ask shell.OutlineOf: its answer decides which empty results a manifest takes as done, also for scripts of cmd and PowerShell.
 func redirectedKinds(script, dir string, kindOf func(result string) string) (kinds []string) {
 	script = regexp.MustCompile(shellValue).ReplaceAllString(script, "x")
 	script = strings.NewReplacer(`"`, "", "'", "", "&>", ">").Replace(script)

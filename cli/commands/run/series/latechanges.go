@@ -7,9 +7,9 @@ import (
 	"lanjobs/cli/files/syncer"
 )
 
-// This file finds what has changed while the jobs of a series over files ran, as far as package syncer cannot see it. It costs a run without jobs nothing.
+// This file detects new sources and changed item files while the jobs of an invocation over files run. Package syncer cannot see those itself.
 
-// newSources lists the sources again, and returns the names of the new ones. A report of this run is no source.
+// newSources lists the sources again, and returns the names that were not there when the run began. Delivered reports do not count.
 func (s *Series) newSources() []string {
 	if s.Again == nil {
 		return nil
@@ -27,8 +27,8 @@ func (s *Series) isDeliveredReport(name string) bool {
 	return s.mayBeReport(name) && s.History.HasDelivered(s.PathOf(name))
 }
 
-// WatchOwnInputs notes the stamps of the files that a placeholder in --files sends for single items. The function that it returns names those that
-// have changed since, except for what the run itself writes. Package syncer watches the items themselves, and the files of rows.
+// WatchOwnInputs takes a snapshot of the stamps of all item files. The returned function lists the item files that have changed since, except for
+// those that the run itself writes. Package syncer watches the sources and the files of rows.
 func (s *Series) WatchOwnInputs(f *syncer.Folder) (changed func() []string) {
 	before := map[string]syncer.Stamp{}
 	if s.Rows == nil && s.OwnFiles != nil {
@@ -50,7 +50,7 @@ func (s *Series) WatchOwnInputs(f *syncer.Folder) (changed func() []string) {
 	}
 }
 
-// isWrittenByRun reports whether a file is a result, a report, the record or the redirected output of this command.
+// isWrittenByRun reports whether a file is a result, a report, a state file or the redirected output of this invocation.
 func (s *Series) isWrittenByRun(f *syncer.Folder, name string) bool {
 	path := s.PathOf(name)
 	info, err := os.Stat(path)

@@ -7,14 +7,14 @@ import (
 	"lanjobs/task"
 )
 
-// outFile is a file of --files that takes the output of this run.
+// outFile is a sent file to which this run's output is redirected.
 type outFile struct {
 	name  string
-	isLog bool // it takes standard error, or a program such as tee writes it
+	isLog bool // stderr goes there, or a program such as tee writes it
 }
 
-// NoteOutput tells the record how later runs of this command know its output. table is the checksum of what it has printed with -o, or "".
-// A log gets further lines after this call, so it is known by its name.
+// NoteOutput records the checksums of the files that this run's output was redirected to, so that later runs do not take them for inputs. table is
+// the checksum of the table printed with -o, or "". Logs are skipped: they keep growing, and are recognized by name.
 func (s *Series) NoteOutput(ctx context.Context, f *syncer.Folder, table task.Sum) error {
 	r := s.Rows
 	for _, file := range r.outFiles {

@@ -11,18 +11,19 @@ import (
 	"lanjobs/task"
 )
 
-// A placeholder in --files may sweep up what the line itself writes, as '{//}' does. Each run would then outdate the one before. This file
-// keeps such files from counting as inputs. The tasks still get them. For the results of other items, see siblings.go.
+// A placeholder in --files, such as '{//}', may also match what the invocation itself writes. Each run would then make its own results stale. This
+// file keeps such files from counting as inputs, although the tasks still get them. For the results of other items, see siblings.go.
 
-// inputFilter removes the line's own files from the lists of Series.ownLists. The only match of a pattern stays, because the line asks for
-// that very file.
+// inputFilter removes files from the lists of Series.itemFileLists. A list with a single file is kept whole, because the user has asked for exactly
+// that file.
 type inputFilter struct {
 	series   *Series
 	excludes func(syncer.File) bool
 	isResult func(syncer.File) bool
-	long     map[*syncer.File][]syncer.File // the results for long lists, by their first files
+	long     map[*syncer.File][]syncer.File // caches filterList for long lists, by the address of the first element
 }
 
+// newInputFilter returns a filter that removes the invocation's own results, reports and state files.
 func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFilter {
 	named := sync.OnceValue(s.predictedResults)
 	isResult := func(file syncer.File) bool {
@@ -45,7 +46,7 @@ func (s *Series) newInputFilter(ctx context.Context, f *syncer.Folder) *inputFil
 	return &inputFilter{series: s, excludes: excludes, isResult: isResult, long: map[*syncer.File][]syncer.File{}}
 }
 
-// filterLists returns the lists without the line's own files, and whether they had any.
+// filterLists filters each list, and drops the lists that become empty. hadOwn reports whether any file was removed.
 func (x *inputFilter) filterLists(lists [][]syncer.File) (inputs [][]syncer.File, hadOwn bool) {
 	for _, files := range lists {
 		rest := x.filterList(files)
@@ -57,6 +58,7 @@ func (x *inputFilter) filterLists(lists [][]syncer.File) (inputs [][]syncer.File
 	return inputs, hadOwn
 }
 
+// filterList returns files without the excluded ones. It does not change files.
 func (x *inputFilter) filterList(files []syncer.File) []syncer.File {
 	if len(files) == 1 {
 		x.series.noteNamedInput(files[0])
@@ -73,7 +75,7 @@ func (x *inputFilter) filterList(files []syncer.File) []syncer.File {
 	return rest
 }
 
-// noteNamedInput remembers an input that a result may replace.
+// noteNamedInput adds the only match of a --files pattern to s.namedInputs if a result may replace it, so that the delivery can detect a second pass.
 func (s *Series) noteNamedInput(file syncer.File) {
 	if !s.mayBeResult(task.File{Name: file.Name}) {
 		return
@@ -84,8 +86,8 @@ func (s *Series) noteNamedInput(file syncer.File) {
 	s.namedInputs[file.Path] = true
 }
 
-// predictedResults returns the paths of the results that are known before the work. A wildcard or a folder may match an input too, so of its
-// matches only the item itself counts.
+// predictedResults returns the set of result paths that are certain before any task runs. A wildcard or a result folder may also match inputs, so
+// among their matches only the item's own source counts.
 func (s *Series) predictedResults() map[string]bool {
 	patterns, _ := s.itemPatterns(s.Files)
 	hasWildcard := slices.ContainsFunc(patterns, transfer.HasOwnWildcard)

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/system/sysclock"
 )
 
-// sweep is a line over fig.tex and main.tex in a folder with their PDFs and its own log.
+// sweep is an invocation over fig.tex and main.tex in a folder with their PDFs and its own log.
 type sweep struct {
 	t       *testing.T
 	dir     string
@@ -38,7 +38,7 @@ func (w *sweep) write(name, text string) {
 	w.must(os.WriteFile(filepath.Join(w.dir, name), []byte(text), 0o644))
 }
 
-// outdatesMain reports whether an edit of a file changes the work of main.tex.
+// outdatesMain reports whether an edit of a file changes the cache key of main.tex.
 func (w *sweep) outdatesMain(name string) bool {
 	before := w.workOfMain()
 	w.write(name, "edited")
@@ -91,7 +91,7 @@ func TestResultsThatAlwaysDifferComeToRestUntilTheNextEdit(t *testing.T) {
 	}
 }
 
-func TestTheLogOfALineIsNoInput(t *testing.T) {
+func TestTheLogOfAnInvocationIsNoInput(t *testing.T) {
 	if newSweep(t, "${LANJOBS_ITEM}", "fig.tex", "log", "main.tex").outdatesMain("log") {
 		t.Error("a longer log outdates the item")
 	}

@@ -10,7 +10,7 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// isExpectedReport reports whether a pattern without wildcards gives some item a report of this name.
+// isExpectedReport reports whether name is exactly what a report pattern expands to for some item. Wildcards are not matched.
 func (s *Series) isExpectedReport(name string) bool {
 	st := s.Stage()
 	if s.reports == nil && len(st.Reports) > 0 {
@@ -28,7 +28,8 @@ func (s *Series) isExpectedReport(name string) bool {
 	return s.reports[name]
 }
 
-// mayBeReport reports whether a sent file has the name of a report. A record of files does not say which reports have arrived.
+// mayBeReport reports whether a sent file's name matches a report pattern, unless --files names the file literally. Only the name can tell, because a
+// manifest of files does not list delivered reports.
 func (s *Series) mayBeReport(name string) bool {
 	st := s.Stage()
 	matches := func(pattern string) bool {
@@ -37,7 +38,7 @@ func (s *Series) mayBeReport(name string) bool {
 	return !slices.Contains(st.NamedFiles, name) && (s.isExpectedReport(name) || slices.ContainsFunc(st.Reports, matches))
 }
 
-// NoteReports keeps the reports among the fetched files of some rows from counting as inputs.
+// NoteReports records the reports among the downloaded files of rows in the manifest, so that later runs do not take them for inputs.
 func (g *Gate) NoteReports(fetched []apitype.ResultView) {
 	if g.series.Rows == nil || len(g.series.Rows.Patterns) == 0 {
 		return

@@ -25,7 +25,7 @@ func (s *Series) ResultDir() string {
 	return filepath.Join(s.Into, s.resultDirName())
 }
 
-// resultDirName is ResultDir as the patterns of the results name it.
+// resultDirName returns the deepest folder that all result patterns have in common, relative to s.Into.
 func (s *Series) resultDirName() string {
 	common := ""
 	for _, pattern := range s.Stage().Results {
@@ -38,7 +38,8 @@ func (s *Series) resultDirName() string {
 	return common
 }
 
-// itemPatterns returns the patterns for the results of one item. all is false if some results cannot be named before the work.
+// itemPatterns returns the result patterns that can be attributed to a single item. They come from the required results, or from all results if none
+// is required. files supplies a sample item. all is false if some results cannot be predicted.
 func (s *Series) itemPatterns(files []string) (patterns []string, all bool) {
 	st := s.Stage()
 	sample := jobfile.StandIn
@@ -63,7 +64,7 @@ func (s *Series) itemPatterns(files []string) (patterns []string, all bool) {
 	return slices.Compact(patterns), all
 }
 
-// PerJob returns how many files one job gets, so that its results stay below task.MaxFiles.
+// PerJob returns the maximum number of items in one job, chosen so that its results stay below task.MaxFiles.
 func (s *Series) PerJob() int {
 	if s.mayHaveManyResults() {
 		return task.MaxFiles / resultsPerWildcard
@@ -82,13 +83,13 @@ func (s *Series) mayHaveManyResults() bool {
 	return !all || hasWildcard || slices.ContainsFunc(patterns, looksLikeFolder)
 }
 
-// looksLikeFolder reports whether a pattern has no extension, and does not end with the name of a file of the list either.
+// looksLikeFolder guesses whether a result pattern names a folder: it has no extension, and does not end with the item's own name.
 func looksLikeFolder(pattern string) bool {
 	endsWithItem := strings.HasSuffix(pattern, "${LANJOBS_ITEM}") || strings.HasSuffix(pattern, "${LANJOBS_ITEM_NAME}")
 	return path.Ext(pattern) == "" && !endsWithItem
 }
 
-// results returns folder.Line.Results.
+// results returns the callback for syncer.Invocation.Results, which lists the expected result paths of an item and reports whether all of them exist.
 func (s *Series) results() func(item string) ([]string, bool) {
 	finder, all := s.finder()
 	return func(item string) ([]string, bool) {
@@ -100,8 +101,9 @@ func (s *Series) results() func(item string) ([]string, bool) {
 	}
 }
 
-// withoutUnrelated leaves out the files that only happen to lie in a folder among the results, so that they are not in the way. These are the
-// hidden files that lanjobs has not delivered, such as .gitkeep. For a single command, any such file may be an input.
+// withoutUnrelated removes from names the files that only happen to be inside one of the result folders, so that they do not block the item. These
+// are hidden files, such as .gitkeep, that lanjobs has not delivered. For a single command, they are all undelivered files, because any may be an
+// input.
 func (s *Series) withoutUnrelated(names, folders []string) []string {
 	return slices.DeleteFunc(names, func(name string) bool {
 		isUnrelatedIn := func(dir string) bool {
@@ -112,7 +114,7 @@ func (s *Series) withoutUnrelated(names, folders []string) []string {
 	})
 }
 
-// finder returns a Finder for the ownPatterns.
+// finder returns a Finder that locates an item's existing results. all is as in itemPatterns.
 func (s *Series) finder() (finder *typed.Finder, all bool) {
 	patterns, all := s.itemPatterns(s.Files)
 	finder = typed.NewFinder(s.Into, s.Stage(), patterns, s.Files, s.PathOf)

@@ -9,10 +9,10 @@ import (
 	"lanjobs/task"
 )
 
-// This file gives each row the id by which package syncer knows it. The id comes from the row's content and not from its place, so a user
+// This file gives each row the id by which package syncer knows it. The id comes from the row's content and not from its position, so a user
 // may sort the list or insert rows. For example, the row 1,2 under the heading lr,depth has the same id as the row 2,1 under depth,lr.
 
-// rowHasher names rows by their cells and the names of their columns, in whatever order the table has these.
+// rowHasher hashes a row's cells together with their column names, independently of the order of the columns.
 type rowHasher struct {
 	columns []string
 	order   []int // the indexes of the columns, sorted by their names
@@ -26,7 +26,7 @@ func newRowHasher(columns []string) rowHasher {
 	return d
 }
 
-// digest returns the digest of a row. Records store it.
+// digest returns the hash of a row. Manifests store it, so it must never change.
 func (d rowHasher) digest(row string) string {
 	if len(d.columns) == 0 {
 		return syncer.Digest("\x00" + row)
@@ -45,7 +45,7 @@ func (d rowHasher) digest(row string) string {
 	return syncer.Digest(text.String())
 }
 
-// IDsOf returns the id of each row: its digest, and for each repetition also a number.
+// IDsOf returns a unique id for each row: its digest, with the suffix .2, .3 and so on for duplicates.
 func IDsOf(columns, rows []string) []string {
 	d := newRowHasher(columns)
 	seen := make(map[string]int, len(rows))
@@ -74,10 +74,10 @@ func (s *Series) itemOf(name string) string {
 	return r.byID[name]
 }
 
-// JobItems returns the items of the job for some items of package syncer.
+// JobItems converts the names that package syncer uses to the items of a job spec: row ids become row texts, and file names stay.
 func (s *Series) JobItems(names []string) []string { return task.Map(names, s.itemOf) }
 
-// IsAwaited reports whether an earlier job has the items that a delivery awaits.
+// IsAwaited reports whether job really contains the items that d awaits. It may not, because another cluster can have a job with the same id.
 func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 	if s.Rows == nil {
 		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })

@@ -14,13 +14,13 @@ import (
 	"lanjobs/task"
 )
 
-// This file describes a line to package syncer if its items are rows: those of --csv or --lines, or the one empty row of a single command.
-// It decides which such lines --sync accepts, which record they use, and which files count as the inputs of each row.
+// This file handles invocations whose items are rows: those of --csv or --lines, or the one empty row of a single command. It validates them, chooses
+// their manifest, and finds the input files of each row.
 //
-// For example, a line runs fit.py for each row of grid.csv, and sends the file that the row names. Its record is named after the program,
-// the list, the script and the results. If one of the sent files changes, only the rows that have it run again. rowids.go names the rows.
+// For example, an invocation runs fit.py for each row of grid.csv, and sends the file that the row names. Its manifest key consists of the program,
+// the list, the script and the results. If a sent file changes, only the rows that use it run again.
 
-// Rows is what a Series knows in addition if its items are rows. Series.Files then holds the text of each row, as the items of a job do.
+// Rows is the additional state of a Series whose items are rows. Series.Files then holds the text of each row.
 type Rows struct {
 	*typed.Rows
 	Streams
@@ -32,11 +32,11 @@ type Rows struct {
 	ids      []string          // the id of each row in Series.Files
 	byID     map[string]string // the text of each row; nil until it is needed
 	named    lookupCache
-	command  string // see syncer.Inputs
+	command  string // a digest of the command without its files; see syncer.Inputs.Command
 	outFiles []outFile
 }
 
-// IsSingle reports whether the line has a command without a list.
+// IsSingle reports whether the invocation runs one command, without a list of items.
 func (s *Series) IsSingle() bool { return s.Rows != nil && s.Rows.List == "" }
 
 // checkRows returns a usage error if --sync could not run some of the rows alone, or could not tell whose output arrives.
@@ -57,8 +57,8 @@ func (s *Series) checkRows(c *command.Call) error {
 	return nil
 }
 
-// rowsKey returns the key after which the record of the rows is named. Many sweeps have the same program and no results, so the key has the
-// list and the script too. If only the key of a line changes, the line takes its answers from the record that has them.
+// rowsKey returns the manifest key of an invocation over rows. Many sweeps have the same program and no results, so the key includes the list and the
+// script. If only this key changes, the cached output is reused from the earlier manifest.
 func (s *Series) rowsKey(name string) string {
 	list := s.Rows.List
 	if rel, err := filepath.Rel(s.Rows.Dir, list); err == nil {
@@ -68,7 +68,7 @@ func (s *Series) rowsKey(name string) string {
 	return fmt.Sprintf("rows %s %q %q %q", name, list, s.Rows.Script, s.Stage().Results)
 }
 
-// rowItems returns an item for each row, with its id and its input files. An item whose files cannot be listed has the reason in Lack.
+// rowItems returns an item for each row, with its id and its input files. An item whose files cannot be listed has the reason in MissingInput.
 func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 	r := s.Rows
 	r.ids = IDsOf(r.Columns, s.Files)
@@ -89,7 +89,7 @@ func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 	return items
 }
 
-// addFiles gives a row the files that are sent for it, and those that its words name.
+// addFiles sets a row's input files: the item files in sent, and the files that the row's arguments name.
 func (s *Series) addFiles(f *syncer.Folder, row *syncer.Row, sent [][]syncer.File) {
 	r := s.Rows
 	args := r.rowPaths(s.Stage(), row.Text)

@@ -24,7 +24,7 @@ func TestRowIsKnownByItsCellsAndTheirColumns(t *testing.T) {
 	}
 }
 
-// Records store these texts. If one changes, all rows of all users run again.
+// Manifests store these texts. If one changes, all rows of all users run again.
 func TestRowsKeepTheirKeysAndDigests(t *testing.T) {
 	stage := task.StageSpec{Command: []string{"python3", "fit.py", "${LANJOBS_ITEM_LR}"}, Results: []string{"out/*"}, Workdir: "/home/me"}
 	s := &Series{Outline: &task.Spec{Name: "python3", Stages: []task.StageSpec{stage}}}

@@ -12,10 +12,10 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// This file recognizes the results of a line among the files that it sends, so that they do not count as its inputs.
+// This file recognizes an invocation's own results among the files that it sends, so that they do not count as inputs.
 
-// mayBeResult reports whether a sent file has the folder and the ending of a result, as out/a.txt has for out/*.txt. This test is cheap, and
-// saves most lines from listing the results of all their items.
+// mayBeResult is a cheap prefilter: it reports whether a sent file is in the result folder and ends like a result pattern, as out/a.txt does for
+// out/*.txt. It saves most invocations from listing the results of all items.
 func (s *Series) mayBeResult(f task.File) bool {
 	endsAlike := func(pattern string) bool {
 		lastSpecial := strings.LastIndexAny(pattern, `*?]}\/`)
@@ -29,12 +29,14 @@ func (s *Series) mayBeResult(f task.File) bool {
 	return isInResultDir && slices.ContainsFunc(s.Stage().Results, endsAlike)
 }
 
-// isFolderOfResult reports whether an input is an empty folder that an earlier result may have left. A task must not find it in its way.
+// isFolderOfResult reports whether f is an empty folder that matches a result pattern. An earlier run has probably made it, and sending it could make
+// the task fail.
 func (s *Series) isFolderOfResult(f task.File) bool {
 	return f.IsFolder() && slices.ContainsFunc(s.Stage().Results, func(pattern string) bool { return transfer.MatchesForAnyItem(pattern, f.Name) })
 }
 
-// resultPathsIfSent returns the set of the paths of all items' results. It returns nil if no file that the job sends to all shards may be one.
+// resultPathsIfSent returns the set of the result paths of all items. It skips that work, and returns nil, if none of the job's shared files may be a
+// result.
 func (s *Series) resultPathsIfSent(spec *task.Spec) map[string]bool {
 	lastStage := &spec.Stages[len(spec.Stages)-1]
 	sent := slices.Concat(spec.Files, lastStage.Files)

@@ -10,25 +10,25 @@ import (
 	"lanjobs/cli/files/syncer"
 )
 
-// An item may read the result of another one, as main.tex includes fig.pdf. So it catches up when a result among its files has changed. But
-// results with a date in them would outdate each other for ever, so it does that only a few times, until something else changes.
+// An item may read the result of another item, as main.tex includes fig.pdf. It must then catch up: run again when that result has changed. But
+// results that contain a timestamp would make each other stale for ever, so the catch-ups are limited until something else changes.
 
-// maxCatchUps is how often in a row an item runs only because results have changed.
+// maxCatchUps is how many consecutive times an item may run only because the results of other items have changed.
 const maxCatchUps = 3
 
-// catchUp is the syncer.Item.Extra of an item that gets results of other items.
+// catchUp is the parsed ExtraDigest of an item whose item files include results of other items.
 type catchUp struct {
-	inputs  string // the Extra without the line's results
-	results string // the Extra of those results
-	cause   string // a digest of all else that the results of the line depend on
-	count   int
+	inputs  string // the digest of the item files that are not results
+	results string // the digest of the item files that are results
+	cause   string // a digest of the cache key and of all sources; a change resets count
+	count   int    // the consecutive catch-ups so far
 }
 
 func (c catchUp) String() string {
 	return fmt.Sprintf("%s~%s~%s~%d", c.inputs, c.results, c.cause, c.count)
 }
 
-// parseCatchUp takes any other Extra for one without results.
+// parseCatchUp is the inverse of catchUp.String. It treats an ordinary ExtraDigest as one with inputs only.
 func parseCatchUp(extra string) catchUp {
 	parts := strings.Split(extra, "~")
 	if len(parts) != 4 {
@@ -42,7 +42,8 @@ func (c catchUp) hasFilesOf(other catchUp) bool {
 	return c.inputs == other.inputs && c.results == other.results
 }
 
-// next returns the Extra for the present files of an item. It is the recorded one if the item need not run.
+// next returns the value to store for an item whose files are now as in c. It returns recorded, so that the item does not run, if the files are
+// unchanged or the catch-ups are used up.
 func (c catchUp) next(recorded catchUp) catchUp {
 	hasSameCause := recorded.cause == c.cause || recorded.cause == ""
 	onlyResultsDiffer := hasSameCause && recorded.inputs == c.inputs
@@ -55,7 +56,7 @@ func (c catchUp) next(recorded catchUp) catchUp {
 	return c
 }
 
-// siblings finds the items that get results of other items.
+// siblings collects the items whose item files include results of other items, and gives them a catchUp digest.
 type siblings struct {
 	extraHasher *extraHasher
 	filter      *inputFilter // leaves only the results
@@ -80,7 +81,8 @@ func (s *Series) newSiblings(inputs *inputFilter, x *extraHasher) *siblings {
 	}
 }
 
-// record looks for results of other items in the lists of an item. Work in place never catches up, because that would be a second pass.
+// record stores a digest of the results among an item's files if any of them belongs to another item. It does nothing for work in place, where
+// catching up would be a second pass.
 func (b *siblings) record(item *syncer.Item, lists [][]syncer.File) error {
 	if b.isInPlace() {
 		return nil
@@ -99,11 +101,11 @@ func (b *siblings) record(item *syncer.Item, lists [][]syncer.File) error {
 	described := syncer.Item{Name: item.Name, Path: item.Path}
 	err := b.extraHasher.setDigest(&described, results)
 	b.digests[item] = described.ExtraDigest
-	item.MatchesLegacyExtra = nil // it would accept an Extra without these results
+	item.MatchesLegacyExtra = nil // it would accept an ExtraDigest without these results
 	return err
 }
 
-// apply gives the noted items of a line their catchUp.
+// apply replaces the ExtraDigest of each recorded item with an encoded catchUp.
 func (b *siblings) apply(f *syncer.Folder, inv *syncer.Invocation) {
 	if len(b.digests) == 0 {
 		return

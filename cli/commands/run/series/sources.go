@@ -9,7 +9,7 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// Sources returns syncer.Config.Sources.
+// Sources returns the distinct patterns by which the invocation finds its sources, for syncer.Config.Sources.
 func (s *Series) Sources() (all []syncer.Pattern) {
 	seen := map[syncer.Pattern]bool{}
 	add := func(pattern string) {
@@ -32,8 +32,8 @@ func (s *Series) Sources() (all []syncer.Pattern) {
 	return all
 }
 
-// splitPattern divides a pattern at its first wildcard. A plain name comes from a shell or from find, which list other files at each run.
-// So it stands for all files of its kind below its first folder.
+// splitPattern splits a pattern into its base folder and the glob below it. A name without wildcards comes from a shell or from find, which list
+// other files in each run. So it is widened to all files with its extension below its first folder.
 func splitPattern(pattern string) syncer.Pattern {
 	dir := glob.Dir(pattern)
 	parts := strings.Split(pattern, "/")

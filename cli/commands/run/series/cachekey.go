@@ -10,15 +10,14 @@ import (
 	"lanjobs/task"
 )
 
-// This file computes the work of a line: a digest of all that its results depend on besides the items, such as the command and the files
-// that every shard gets. The record stores it, and --sync makes the results again when it changes. So it must leave out what the line
-// itself writes.
+// This file computes the cache key: a hash of all that the results depend on besides their items, such as the command and the shared inputs. When the
+// key changes, all items run again. So it must leave out what the invocation itself writes.
 //
-// For example, a line has --files . and writes out/a.txt. The next run finds out/a.txt and the record among the files to send. If they
-// counted, each run would outdate its own results. An edit of the script in that folder does change the work.
+// For example, an invocation has --files . and writes out/a.txt. The next run finds out/a.txt and the manifest among the files to send. If they
+// counted, each run would make its own results stale. An edit of the script in that folder does change the key.
 
-// CacheKey returns the digest of the work for a job of the series (syncer.Line.Work). If the items are files, it also removes the record and the
-// results from the files that spec sends.
+// CacheKey returns a hash of the command and the shared inputs of spec. An item runs again when it changes. As a side effect, CacheKey removes the
+// invocation's own output from the files that spec sends.
 func (s *Series) CacheKey(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	if s.Collection != nil {
 		return s.Collection.CacheKey(), nil
@@ -35,7 +34,7 @@ func (s *Series) CacheKey(ctx context.Context, f *syncer.Folder, spec *task.Spec
 	return CacheKeyOf(ctx, f, counted)
 }
 
-// removeOwnOutput removes the record and the line's results from the files that a job sends.
+// removeOwnOutput removes the state files and the invocation's own results from the files that spec sends.
 func (s *Series) removeOwnOutput(f *syncer.Folder, spec *task.Spec) {
 	isExpectedResult := s.resultPathsIfSent(spec)
 	isOwnOutput := func(file task.File) bool {
@@ -52,21 +51,26 @@ func (s *Series) removeOwnOutput(f *syncer.Folder, spec *task.Spec) {
 	}
 }
 
-// withoutReports returns a copy of a job without the files that may be reports. They are still sent, because a pattern may match an input too.
+// withoutReports returns a copy of spec, for hashing, without the files that may be reports. The real job still sends them, because a report pattern
+// may match an input too.
 func (s *Series) withoutReports(spec *task.Spec) *task.Spec {
-	without := func(files []task.File) []task.File {
-		return slices.DeleteFunc(slices.Clone(files), func(file task.File) bool { return s.mayBeReport(file.Name) })
-	}
+	return withSharedFiles(spec, func(files []task.File) []task.File {
+		return slices.DeleteFunc(files, func(file task.File) bool { return s.mayBeReport(file.Name) })
+	})
+}
+
+// withSharedFiles returns a copy of spec in which edit has been applied to a copy of each list of shared files: the job's and each stage's.
+func withSharedFiles(spec *task.Spec, edit func([]task.File) []task.File) *task.Spec {
 	out := *spec
-	out.Files = without(spec.Files)
+	out.Files = edit(slices.Clone(spec.Files))
 	out.Stages = task.Map(spec.Stages, func(st task.StageSpec) task.StageSpec {
-		st.Files = without(st.Files)
+		st.Files = edit(slices.Clone(st.Files))
 		return st
 	})
 	return &out
 }
 
-// CacheKeyOf returns the digest of all that the results of a job depend on, besides its items. It computes the checksums that its files lack.
+// CacheKeyOf hashes the command and the shared files of spec as they are, without filtering. It reads the files whose checksums the spec lacks.
 func CacheKeyOf(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
 	return digestWith(ctx, f, spec, transfer.DigestOf)
 }

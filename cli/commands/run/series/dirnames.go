@@ -11,14 +11,14 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// Whoever renames the folder of the results or of the sources must change the line too. That changes its work, and would run all files
-// again. So a record also has the digest of the job without these names (folder.Line.Unnamed).
-// Records store that digest, so the text is rewritten byte by byte, as it always was. A parser would find other places.
+// A user who renames the source or result folder must edit the command too. That changes the cache key, and would run all items again. So the
+// manifest also stores a key computed without these folder names (syncer.Invocation.KeyWithoutDirs). Stored keys must stay valid, so the names are
+// replaced by these regexps, and not with a shell parser, which would find other occurrences.
 
-// namedFolder is a folder as a line names it, and the text that stands for it under any name.
+// namedFolder is the name of a folder in the command, and the fixed token that replaces it for hashing.
 type namedFolder struct{ name, standIn string }
 
-// withoutFolderNames returns the outline with stand-ins for the folders of its results and sources.
+// withoutFolderNames returns s.Outline with the names of the result and source folders replaced by fixed tokens. It does not change s.Outline.
 func (s *Series) withoutFolderNames() *task.Spec {
 	folders := []namedFolder{{s.resultDirName(), "\x00results"}}
 	if dirs := slices.Compact(task.Map(s.Patterns, glob.Dir)); len(dirs) == 1 {
@@ -34,7 +34,8 @@ func (s *Series) withoutFolderNames() *task.Spec {
 	return spec
 }
 
-// replaceIn replaces the name only where it certainly means the folder. In "tesseract -l deu", it may not, and the results would differ.
+// replaceIn returns a copy of spec with the folder's name replaced by its token, but only where the name certainly is a path: before a slash, after
+// mkdir, or in a folder parameter. In "tesseract -l deu", deu is a language even if a folder has that name.
 func (f namedFolder) replaceIn(spec *task.Spec) *task.Spec {
 	name := `(?:\./)?` + regexp.QuoteMeta(strings.ToValidUTF8(f.name, "?"))
 	startOfPath := regexp.MustCompile(`(^|[\s"'=<>(:#])` + name + `/`)

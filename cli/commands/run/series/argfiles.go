@@ -11,21 +11,21 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// This file finds the files that the command of some rows names, and that no job sends. A word that names one by chance only makes a row run
-// again.
+// A command over rows may read files that are not sent, but that its arguments name. This file resolves those arguments to files, so that they count
+// as inputs. An argument that names a file by chance only causes a needless rerun.
 
-// lookupCache avoids a system call for each cell of a long list.
+// lookupCache caches directory listings and glob matches, so that a long list does not cost a system call for each cell.
 type lookupCache struct {
 	inFolder map[string]bool // the folded names in Rows.Folder; nil if it cannot be listed
 	listed   bool
 	indexes  map[string]*glob.Index // by the folder in which patterns start
-	long     map[string]argFiles    // the patterns with a long list of files
+	long     map[string]argFiles    // by glob, for those with many matches
 }
 
 // longestName is more than any system allows for a path.
 const longestName = 32 << 10
 
-// rowPaths returns the words that may name files of one row.
+// rowPaths returns the arguments that may be paths after a row's cells are filled in.
 func (r *Rows) rowPaths(st *task.StageSpec, row string) []string {
 	mayBeAbsolute := func(name string) bool {
 		return filepath.IsAbs(name) || strings.HasPrefix(name, "$") && strings.ContainsAny(row, `/\`)
@@ -40,7 +40,8 @@ func (r *Rows) rowPaths(st *task.StageSpec, row string) []string {
 	})
 }
 
-// pathOf returns where a task finds a name, or "" if that is no place for an input on this machine.
+// pathOf returns the local path of the file that a task would open under name. It returns "" for a device, and for a relative name if the tasks do
+// not run in a local folder.
 func (r *Rows) pathOf(name string) string {
 	switch {
 	case name == "", isDevice(name):
@@ -53,14 +54,15 @@ func (r *Rows) pathOf(name string) string {
 	return filepath.Join(r.Folder, name)
 }
 
-// isDevice reports whether a path describes the machine, although it may look like a file.
+// isDevice reports whether a path is in /dev, /proc or /sys, where files are no inputs. /dev/shm holds ordinary files.
 func isDevice(path string) bool {
 	under := func(dir string) bool { return strings.HasPrefix(path, dir) }
 	isInDev := under("/dev/") && !under("/dev/shm/")
 	return isInDev || under("/proc/") || under("/sys/")
 }
 
-// isKnownAbsent reports whether the listing of the folder shows that a name stands for nothing.
+// isKnownAbsent reports whether the first element of a relative name is missing from the cached listing of the tasks' folder. false means that the
+// file may exist.
 func (r *Rows) isKnownAbsent(name string) bool {
 	if !r.named.listed {
 		r.named.listed = true
@@ -75,18 +77,18 @@ func (r *Rows) isKnownAbsent(name string) bool {
 	return r.named.inFolder != nil && !filepath.IsAbs(name) && !r.named.inFolder[syncer.Fold(top)]
 }
 
-// resetLookupCache forgets what the folder had. Call it before each pass over the rows.
+// resetLookupCache drops the cached listings and glob matches. Call it before each pass over the rows.
 func (r *Rows) resetLookupCache() {
 	r.named = lookupCache{indexes: map[string]*glob.Index{}, long: map[string]argFiles{}}
 }
 
-// argFiles are the files that one word stands for, also as a pattern of a shell. Those that the line writes are not among them.
+// argFiles holds the input files that one argument names, literally or as a shell glob. Files that the command writes are left out.
 type argFiles struct {
-	found  []syncer.File // the file of that very name, and then the matches
+	found  []syncer.File // the literal match, and then the glob's matches
 	sorted []syncer.File
 }
 
-// resolveArgs returns the files of those words that stand for some. The caller must not change the lists.
+// resolveArgs returns the files of each argument that names any. The lists are shared, so the caller must not change them.
 func (r *Rows) resolveArgs(f *syncer.Folder, args []string) (all []argFiles) {
 	for _, arg := range args {
 		if w := r.resolveArg(f, arg); len(w.found) > 0 {
@@ -96,6 +98,7 @@ func (r *Rows) resolveArgs(f *syncer.Folder, args []string) (all []argFiles) {
 	return all
 }
 
+// resolveArg returns the input files that an argument names, literally or as a glob.
 func (r *Rows) resolveArg(f *syncer.Folder, arg string) argFiles {
 	w, isKnown := r.named.long[arg]
 	if isKnown {
@@ -129,7 +132,8 @@ func (r *Rows) resolveArg(f *syncer.Folder, arg string) argFiles {
 	return w
 }
 
-// mergeArgFiles makes one list of the files of so many words. It drops a file only if that repeats one of the last few. Records depend on that.
+// mergeArgFiles concatenates the files of all arguments, and sorts them by name. args is the number of arguments. A duplicate is dropped only if it
+// is among the last args files; stored checksums depend on exactly this rule.
 func mergeArgFiles(all []argFiles, args int) (files []syncer.File) {
 	for _, w := range all {
 		for _, file := range w.found {
@@ -143,13 +147,13 @@ func mergeArgFiles(all []argFiles, args int) (files []syncer.File) {
 	return files
 }
 
-// isInput reports whether a path leads to a file that the line does not write.
+// isInput reports whether path is a regular file that neither the command nor this run's redirected output writes.
 func (r *Rows) isInput(f *syncer.Folder, path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular() && !r.writesTo(info) && !f.Written.Has(path)
 }
 
-// expandGlob returns the sorted names that a shell would put in the place of a pattern. A word that is no pattern matches nothing.
+// expandGlob returns the sorted names that a shell would expand pattern to, without the state files of lanjobs.
 func (r *Rows) expandGlob(pattern string) []string {
 	top, below := r.Folder, filepath.Clean(pattern)
 	if !filepath.IsLocal(pattern) {
@@ -169,7 +173,8 @@ func (r *Rows) expandGlob(pattern string) []string {
 	return names
 }
 
-// NoteWritablePaths tells a folder which files the command may write in a job for some items.
+// NoteWritablePaths tells f which paths the command's arguments name for the given rows, so that a file which appears there during the job counts as
+// the command's output. Call it before each submit. It does nothing if the items are files.
 func (s *Series) NoteWritablePaths(f *syncer.Folder, items []string) {
 	r := s.Rows
 	if r == nil {

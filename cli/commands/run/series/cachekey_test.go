@@ -32,7 +32,7 @@ func TestOnlyTheNameOfAFolderIsLeftOutOfTheWork(t *testing.T) {
 	}
 }
 
-// Records store both digests. If one of them changed, an upgrade would make all results of all users again.
+// Manifests store both digests. If one of them changed, an upgrade would make all results of all users again.
 func TestDigestsOfALineNeverChange(t *testing.T) {
 	spec := &task.Spec{Name: "sh", Params: []task.Param{{Name: "q", Value: "1"}}, Files: []task.File{{Name: "f", Data: []byte("x")}},
 		Stages: []task.StageSpec{{Command: []string{"sh", "-c", "./f > out/${LANJOBS_ITEM_STEM}.txt"}, Results: []string{"out/*"}, Env: []task.KV{{Name: "A", Value: "b"}}}}}

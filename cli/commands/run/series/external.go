@@ -11,13 +11,14 @@ import (
 	"lanjobs/task"
 )
 
-// externalResultFinder returns syncer.Line.MadeOutside.
+// externalResultFinder returns the callback for syncer.Invocation.FindExternal. It looks up the job that has delivered a file, and marks the file as
+// stale if that job had another command, another row or other inputs.
 func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) func(context.Context, syncer.Item, string, task.Sum) *syncer.ExternalResult {
 	cacheKey := sync.OnceValue(func() string {
 		if s.Collection != nil {
 			return s.Collection.CacheKey()
 		}
-		cacheKey, _ := digestWith(ctx, f, s.Outline, transfer.WorkOf) // Line has read these files
+		cacheKey, _ := digestWith(ctx, f, s.Outline, transfer.WorkOf) // the cache key has already needed these checksums
 		return cacheKey
 	})
 	sourcesOf := s.sourceFileCache()
@@ -37,7 +38,8 @@ func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) fun
 	}
 }
 
-// sourceFileCache returns a function that gives all results of an item the same sources, so that those are looked at once.
+// sourceFileCache returns a memoized function from an item to its input files, so that they are examined once for all results of the item. The
+// function is safe for concurrent use.
 func (s *Series) sourceFileCache() func(syncer.Item) *transfer.SourceFiles {
 	var mu sync.Mutex
 	byItem := map[string]*transfer.SourceFiles{}
@@ -51,7 +53,7 @@ func (s *Series) sourceFileCache() func(syncer.Item) *transfer.SourceFiles {
 	}
 }
 
-// sentPathsOf returns the paths of the files that a job sends for an item, and of those of its parameters.
+// sentPathsOf returns the local paths of all inputs of an item: the shared files, its source, and its item files.
 func (s *Series) sentPathsOf(item syncer.Item) []string {
 	paths := task.Map(transfer.CommonSources(s.Outline), s.PathOf)
 	if item.Row == nil {

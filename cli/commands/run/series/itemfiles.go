@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// This file lists the files that a placeholder in --files sends for one item, such as the item's folder for '{//}'. Thousands of items may
-// have the same long list. They share one slice then, which is recognized by the address of its first element.
+// This file lists item files: the files that a placeholder in --files sends for one item, such as the item's folder for '{//}'. Thousands of items
+// may have the same long list. Such a list is interned, and the address of its first element identifies it in caches.
 
 func byName(a, b syncer.File) int { return strings.Compare(a.Name, b.Name) }
 
@@ -27,7 +27,8 @@ func mergeSorted(lists [][]syncer.File) []syncer.File {
 // longList is the length from which a list of files is worth sharing between items.
 const longList = 16
 
-// itemFileLists returns the files that each placeholder in --files sends for an item, if it sends any. The caller must not change the lists.
+// itemFileLists returns an item's files as one sorted list for each --files placeholder that matches any. The lists are shared, so the caller must
+// not change them.
 func (s *Series) itemFileLists(item string) (lists [][]syncer.File, err error) {
 	if s.OwnFiles == nil {
 		return nil, nil
@@ -44,7 +45,7 @@ func (s *Series) itemFileLists(item string) (lists [][]syncer.File, err error) {
 	return lists, nil
 }
 
-// internFiles returns the files with these names, of which there must be at least one. For a long list, each call returns the same slice.
+// internFiles converts a non-empty list of names to files with local paths. Repeated calls with the same long list return the same slice.
 func (s *Series) internFiles(names []string) []syncer.File {
 	if known := s.longLists[&names[0]]; known != nil {
 		return known
@@ -65,7 +66,7 @@ func (s *Series) itemFiles(item string) ([]syncer.File, error) {
 	return mergeSorted(lists), err
 }
 
-// FilesSentFor returns the names of the files that a job for some items sends to single shards.
+// FilesSentFor returns the names of the files that a job for items sends to individual tasks, as opposed to all tasks.
 func (s *Series) FilesSentFor(items []string) []string {
 	if len(s.Stage().ItemFiles) > 0 {
 		return items
@@ -73,7 +74,7 @@ func (s *Series) FilesSentFor(items []string) []string {
 	return s.itemFileNames(items)
 }
 
-// itemFileNames returns the sorted names of the files that the placeholders in --files send for some items.
+// itemFileNames returns the names of the item files of all given items, sorted and without duplicates.
 func (s *Series) itemFileNames(items []string) (names []string) {
 	isListed := map[*syncer.File]bool{}
 	for _, item := range items {

@@ -15,7 +15,7 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// describeRows describes a line over rows to package syncer: its items, their results and the work.
+// describeRows builds the syncer.Invocation for rows: the items, their results, the watched files and the cache key.
 func (s *Series) describeRows(ctx context.Context, f *syncer.Folder) (inv syncer.Invocation, err error) {
 	s.Rows.command, err = s.rowCacheKey(ctx, f, s.withoutFolderNames(), "")
 	if err != nil {
@@ -46,7 +46,8 @@ func (s *Series) describeRows(ctx context.Context, f *syncer.Folder) (inv syncer
 	return inv, err
 }
 
-// rowCacheKey returns the digest of the work of a line over rows: its command and its shared inputs. inputs stands for the files of the job.
+// rowCacheKey returns the cache key for rows: a hash of the command in spec and of inputs, the digest of the shared inputs. The order of the columns
+// counts only if the command uses the whole row.
 func (s *Series) rowCacheKey(ctx context.Context, f *syncer.Folder, spec *task.Spec, inputs string) (string, error) {
 	bare, st := *spec, spec.Stages[0]
 	bare.Files, st.Files = nil, nil
@@ -65,16 +66,17 @@ func namesWholeRow(text string) bool {
 	return strings.Count(text, "LANJOBS_ITEM") > strings.Count(text, task.ColumnPrefix)
 }
 
-// sharedInputs describes the files that all rows read.
+// scanSharedInputs describes the files that all rows read.
 type sharedInputs struct {
 	digest       string
-	newest       int64               // the latest of their dates
+	newest       int64               // their latest mtime
 	named        []syncer.File       // those that the command names, and that are not sent
-	overwritable map[string]task.Sum // as in syncer.Line
+	overwritable map[string]task.Sum // as in syncer.Invocation
 	mayBeOutputs map[string]task.Sum // the same
 }
 
-// scanSharedInputs looks at the files that all rows read. It removes those from the job that the line itself writes.
+// scanSharedInputs hashes the inputs of all rows: the files that spec sends, and those that the command's arguments name. As a side effect, it
+// removes the invocation's own output from spec, so that it is not sent.
 func (s *Series) scanSharedInputs(ctx context.Context, f *syncer.Folder, spec *task.Spec) (all sharedInputs, err error) {
 	in := syncer.Inputs{Command: s.Rows.command, Sums: map[string]task.Sum{}}
 	all.overwritable = map[string]task.Sum{}
@@ -132,17 +134,17 @@ func (s *Series) scanSharedInputs(ctx context.Context, f *syncer.Folder, spec *t
 	return all, nil
 }
 
-// role is what a file of --files is to a line.
+// role classifies a file that --files matches.
 type role int
 
 const (
-	roleInput role = iota
-	roleList
-	roleMade    // a result, a report or the record
-	rolePrinted // it has the output of a run
+	roleInput   role = iota
+	roleList         // the file that the rows come from
+	roleMade         // a result, a report or a state file
+	rolePrinted      // the redirected output of this or an earlier run
 )
 
-// classifiedFile is a file of --files.
+// classifiedFile is the role, checksum and mtime of a file that --files matches.
 type classifiedFile struct {
 	role     role
 	sum      task.Sum
@@ -150,7 +152,8 @@ type classifiedFile struct {
 	wasInput bool // a report has replaced it, and tasks may still need it
 }
 
-// classify finds the role of a file. expected has the paths of the rows' results.
+// classify decides whether a sent file is an input, the list, or output of the invocation. expected is the set of the rows' result paths. A file to
+// which this run writes is also added to Rows.outFiles.
 func (s *Series) classify(ctx context.Context, f *syncer.Folder, file task.File, expected map[string]bool) (classifiedFile, error) {
 	r, path := s.Rows, s.PathOf(file.Name)
 	info, err := os.Stat(path)
@@ -188,7 +191,7 @@ func (s *Series) classify(ctx context.Context, f *syncer.Folder, file task.File,
 	return seen, err
 }
 
-// sentFileSum returns the checksum of a file that a job has in its spec, or will read from a path.
+// sentFileSum returns the checksum of a sent file. It hashes the file at path, unless the content is inline in the spec.
 func sentFileSum(ctx context.Context, f *syncer.Folder, file task.File, path string) (task.Sum, error) {
 	if file.Size > 0 {
 		return f.Inputs.SharedSum(ctx, path)
@@ -196,6 +199,7 @@ func sentFileSum(ctx context.Context, f *syncer.Folder, file task.File, path str
 	return transfer.SumInSpec(file), nil
 }
 
+// isStateFile reports whether name is, or is inside, one of the .lanjobs-* files and folders, such as the manifests.
 func isStateFile(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
 
 func (s *Series) isInResultDir(path string) bool {
@@ -209,7 +213,7 @@ func namesLiterally(args []string, name string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool { return filepath.ToSlash(filepath.Clean(arg)) == name })
 }
 
-// isList reports whether the rows come from a file.
+// isList reports whether file is the one that the rows come from.
 func (r *Rows) isList(file fs.FileInfo) bool {
 	return r.ListFile != nil && os.SameFile(r.ListFile, file)
 }

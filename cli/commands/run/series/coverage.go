@@ -12,19 +12,20 @@ import (
 	"lanjobs/task"
 )
 
-// lanjobs knows no program, so it cannot know all inputs of a command. This file says what a line compares, and what it visibly does not.
+// lanjobs cannot know every file that a command reads. This file works out which inputs are tracked and which visibly are not, and detects tracked
+// inputs that change during a run.
 
-// Coverage describes the inputs of a line for its closing line.
+// Coverage says which inputs of an invocation are checked for changes. The summary of a run shows it to the user.
 type Coverage struct {
-	Files     []string // those that the command names and that are compared, if IsPartial
-	Untracked []string // the folders and files that the line names, and that are not compared
-	// IsPartial means that the command may read any other file, because it runs in a folder of the user's, or the line sends nothing.
+	Files     []string // the tracked files that the command's arguments name; shown if IsPartial
+	Untracked []string // the files and folders that the invocation names, but whose changes go unnoticed
+	// IsPartial means that the command may read any other file, because it runs in a folder of the user's, or no files are sent.
 	IsPartial bool
-	// AlwaysRuns means that too little is known to call the command up to date.
+	// AlwaysRuns means that too few inputs are known to ever call the command up to date.
 	AlwaysRuns bool
 }
 
-// computeCoverage sets s.Compared. named has the files that all rows read from the folder.
+// computeCoverage sets s.Coverage. named lists the files that the command's arguments name for all rows.
 func (s *Series) computeCoverage(ctx context.Context, f *syncer.Folder, named []syncer.File) {
 	if s.Collection != nil {
 		return
@@ -43,7 +44,7 @@ func (s *Series) computeCoverage(ctx context.Context, f *syncer.Folder, named []
 	c.AlwaysRuns = isBare && (slices.ContainsFunc(c.Untracked, mayHaveInputs) || len(named) == 0)
 }
 
-// namedFolders returns the folders that the command names.
+// namedFolders returns the arguments of the command that name a folder, directly or as a glob.
 func (r *Rows) namedFolders() (folders []string) {
 	for _, arg := range r.Names {
 		names := []string{arg}
@@ -65,7 +66,7 @@ func (r *Rows) namedFolders() (folders []string) {
 // isRoot reports whether a path is a lone slash, which is far more often a separator or a division than an input.
 func isRoot(path string) bool { return path == filepath.Dir(path) }
 
-// absoluteNames returns the files and folders that the command of a line with --each names, and that no job sends.
+// absoluteNames returns the existing files and folders that an --each command names by absolute path. No job sends them, so they are untracked.
 func (s *Series) absoluteNames() []string {
 	return slices.DeleteFunc(typed.AbsoluteNamesIn(s.Stage()), func(name string) bool {
 		_, err := os.Stat(name)
@@ -73,7 +74,8 @@ func (s *Series) absoluteNames() []string {
 	})
 }
 
-// inputsNamedLikeReports returns the sent files that are not compared because they have the names of reports, although lanjobs has not delivered them.
+// inputsNamedLikeReports returns the shared files whose names match a report pattern, but which have no receipt. They are probably inputs, yet the
+// cache key leaves them out.
 func (s *Series) inputsNamedLikeReports(ctx context.Context, f *syncer.Folder) (names []string) {
 	for _, file := range s.sharedFiles() {
 		if !s.mayBeReport(file.Name) || s.isExpectedReport(file.Name) {
@@ -88,6 +90,7 @@ func (s *Series) inputsNamedLikeReports(ctx context.Context, f *syncer.Folder) (
 	return names
 }
 
+// sharedFiles returns the files, without folders, that the job sends to all tasks of any stage.
 func (s *Series) sharedFiles() []task.File {
 	all := slices.Clone(s.Outline.Files)
 	for _, st := range s.Outline.Stages {
@@ -96,7 +99,7 @@ func (s *Series) sharedFiles() []task.File {
 	return task.OnlyFiles(all)
 }
 
-// sharedPredicate returns syncer.Line.IsShared.
+// sharedPredicate returns a function that reports whether an absolute path is among sharedFiles.
 func (s *Series) sharedPredicate() func(path string) bool {
 	isShared := map[string]bool{}
 	for _, file := range s.sharedFiles() {
@@ -105,14 +108,15 @@ func (s *Series) sharedPredicate() func(path string) bool {
 	return func(path string) bool { return isShared[path] }
 }
 
-// sentInput is a file that all tasks get, as it was when the run began.
+// sentInput is the stamp and checksum that a shared input had when the run began.
 type sentInput struct {
 	name  string
 	stamp syncer.Stamp
 	sum   task.Sum
 }
 
-// snapshotSharedInputs remembers the sent files that the work of the line depends on.
+// snapshotSharedInputs stores in s.sent the current state of the shared files that are part of the cache key, for ChangedInputs. It skips the paths
+// in overwritable, which results may replace.
 func (s *Series) snapshotSharedInputs(ctx context.Context, f *syncer.Folder, overwritable map[string]task.Sum) {
 	if s.Collection != nil {
 		return
@@ -127,12 +131,13 @@ func (s *Series) snapshotSharedInputs(ctx context.Context, f *syncer.Folder, ove
 		if s.Rows != nil && s.Rows.isList(info) {
 			continue
 		}
-		sum, _ := sentFileSum(ctx, f, file, path) // Line has read it
+		sum, _ := sentFileSum(ctx, f, file, path) // cached since the cache key was computed
 		s.sent = append(s.sent, sentInput{file.Name, syncer.Stamp{Size: info.Size(), Modified: info.ModTime().UnixNano()}, sum})
 	}
 }
 
-// ChangedInputs returns the files that all tasks get, and that have other content than when the run began.
+// ChangedInputs returns the names of the shared inputs whose content has changed since the run began, and the name of the list file if that was
+// modified.
 func (s *Series) ChangedInputs(ctx context.Context) (names []string) {
 	if s.Rows != nil && s.Rows.listChanged() {
 		names = append(names, s.Rows.List)
@@ -147,7 +152,7 @@ func (s *Series) ChangedInputs(ctx context.Context) (names []string) {
 	return names
 }
 
-// listChanged reports whether the file of the list has been saved since the run read it.
+// listChanged reports whether the file that the rows come from has got another size or mtime since it was read.
 func (r *Rows) listChanged() bool {
 	if r.ListFile == nil || !r.ListFile.Mode().IsRegular() {
 		return false
@@ -160,5 +165,5 @@ func (r *Rows) listChanged() bool {
 	return err == nil && (now.Size() != r.ListFile.Size() || !now.ModTime().Equal(r.ListFile.ModTime()))
 }
 
-// isPattern reports whether a shell may expand a word. A lone * may be a product.
+// isPattern reports whether an argument is a shell glob. A lone * does not count, because it may be a multiplication.
 func isPattern(arg string) bool { return arg != "*" && strings.ContainsAny(arg, "*?") }
