@@ -42,7 +42,7 @@
 //
 // These are a part of a running mechanism, or need the cluster's answers, so they stay beside that code:
 //
-//	cli/commands/run        an equal job or schedule exists already (twin.go, schedulenotes.go); --sync may miss an input (schedulenotes.go)
+//	cli/commands/run        an equal job or schedule exists already (duplicate.go, schedulenotes.go); --sync may miss an input (schedulenotes.go)
 //	cli/commands/run/typed  which machines have the right files (prefer.go), and a text that is nearly a placeholder (placeholders.go)
 //	cli/commands/crontab    what a line of a crontab lacks on this machine (check.go)
 //	cli/jobwork/loader      a schedule may run on any machine (anywhere.go)

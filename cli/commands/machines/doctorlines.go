@@ -38,7 +38,7 @@ func addRefusedLines(ctx context.Context, c *command.Call, cl *client.Client, l 
 		if schedule.Machine != self.Name {
 			continue
 		}
-		switch err := run.TryStoredLine(ctx, c, &schedule); {
+		switch err := run.TryStoredCommandLine(ctx, c, &schedule); {
 		case errors.Is(err, run.ErrKeepsAll):
 			self.Findings = append(self.Findings, growingSchedule(&schedule))
 		case err != nil:

@@ -14,8 +14,9 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// mentionAlert tells a person at a terminal about the urgent alerts. Without a channel, nothing else may tell them.
-func (e *Executor) mentionAlert(ctx context.Context) {
+// showUrgentAlerts prints the cluster's high-severity alerts once, if a user is at the terminal. A cluster without an alert channel has no
+// other way to tell them.
+func (e *Executor) showUrgentAlerts(ctx context.Context) {
 	c := e.call
 	if !await.Attended(c.Screen) {
 		return
@@ -26,7 +27,7 @@ func (e *Executor) mentionAlert(ctx context.Context) {
 	}
 	urgent := slices.DeleteFunc(slices.Clone(status.Alerts), func(a task.Alert) bool { return a.Severity != task.SeverityHigh })
 	if len(urgent) > 0 {
-		e.alertNote.Do(func() { reportAlerts(c, urgent) })
+		e.alertsOnce.Do(func() { reportAlerts(c, urgent) })
 	}
 }
 

@@ -8,16 +8,17 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// watchLacks returns what tells which files a failed task has lacked. For a typed command, the fix is a corrected line.
-func (e *Executor) watchLacks(spec *task.Spec) *await.LackWatch {
+// watchMissingFiles returns a watcher that reports the files that failed tasks could not find. For a typed command, the report suggests a
+// corrected command.
+func (e *Executor) watchMissingFiles(spec *task.Spec) *await.LackWatch {
 	w := &await.LackWatch{Call: e.call, Specs: []*task.Spec{spec}}
 	if e.request.IsCommand() {
-		w.Say = e.sayLacks
+		w.Say = e.reportMissingFiles
 	}
 	return w
 }
 
-func (e *Executor) sayLacks(findings []guess.Finding) {
+func (e *Executor) reportMissingFiles(findings []guess.Finding) {
 	for _, found := range findings {
 		found = cmdline.WithCorrectedLine(e.call, e.request, found)
 		if found.Kind == guess.Plain { // it names no file, so the user still needs the steps to the task's output
@@ -28,8 +29,9 @@ func (e *Executor) sayLacks(findings []guess.Finding) {
 	}
 }
 
-// sayLikelyCause names the mistake in a line that may be the reason why none of its tasks has succeeded.
-func (e *Executor) sayLikelyCause(spec *task.Spec, jobs []apitype.JobView) {
+// reportLikelyCause explains a typed command whose tasks have all failed, if the likely cause is that each line of its list was meant as
+// several arguments.
+func (e *Executor) reportLikelyCause(spec *task.Spec, jobs []apitype.JobView) {
 	allFailed := len(jobs) > 0 && jobs[0].State == task.JobFailed && jobs[0].Work().Succeeded == 0
 	if !allFailed || !e.request.IsCommand() || e.call.Report.HasCause() {
 		return

@@ -1,22 +1,24 @@
-// Package run is the command "lanjobs run". Package request reads its line, and an Executor carries that request out:
+// Package run implements "lanjobs run". Package request parses the invocation into a Request, and an Executor executes that request:
 //
-//	executor.go   chooses the way; once, or detached
-//	spec.go       the job of a command (package typed) or of a job file (package loader)
+//	executor.go   chooses the mode: foreground, detached, sync or schedule
+//	spec.go       builds the spec of a typed command (package typed) or of a job file (package loader)
 //	job.go        submits the job and follows it; output.go prints its output
 //	attach.go     --attach, with package attach
-//	node.go       the node in this process, if there is no other
-//	sync.go       --sync, with the packages series and folder; syncprint.go prints the answers of its rows
-//	schedule.go   --schedule; launch.go repeats the line at each run
+//	node.go       starts an embedded node in this process, if no node is running
+//	sync.go       --sync, with the packages series and syncer; syncprint.go prints the cached output of rows
+//	schedule.go   --schedule; launch.go runs the stored command line each time, and edit.go changes it
 //
-// It reads no flag, and changes no request. Its subpackages are:
+// A typed command is one that is given after "--", as opposed to a job file or recipe.
 //
-//	request   reads the flags once into a Request, and refuses those that cannot be used together
-//	typed     turns a typed command into a job file, with one pure function
-//	series    the files of a line with --sync, their results, and the digest of the work
+// This package parses no flag, and modifies no request. Its subpackages are:
+//
+//	request   parses the flags once into a Request, and rejects invalid combinations
+//	typed     generates a job file from a typed command
+//	series    the items of a --sync invocation, their results, and the cache key
 //
 // # When something fails
 //
-//	the line or the job file is wrong   a usage error; nothing is submitted
-//	Ctrl-C, or a closed pipe            the job keeps running, unless it is attached or its node runs in this process
-//	a launcher is interrupted           its next attempt goes on with the same job
+//	the arguments or the job file are invalid   a usage error; nothing is submitted
+//	Ctrl-C, or a closed pipe                    the job keeps running, unless it is attached or its node is embedded
+//	a launcher is interrupted                   its next attempt resumes the same job
 package run

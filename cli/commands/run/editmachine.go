@@ -11,11 +11,11 @@ import (
 	"lanjobs/task/spec/revise"
 )
 
-// This file is for edits of a launcher whose machine has left. The launcher stays with its folder, and --on chooses only the machines for
-// its work. So such an edit would seem to move the schedule, which still could not run.
+// This file refuses --on in an edit of a launcher whose machine has left the cluster. --on places only the work, not the launcher, so the
+// edit would seem to move a schedule that still could not run.
 
-// machineCalled returns the machine with a name. A member comes before a machine that has left under the same name.
-func machineCalled(name string, nodes []apitype.NodeView) (machine apitype.NodeView, isMember bool) {
+// findMachine looks up a machine by name. It prefers a current member to a former member of the same name.
+func findMachine(name string, nodes []apitype.NodeView) (machine apitype.NodeView, isMember bool) {
 	machine.Name = name
 	for _, n := range nodes {
 		switch {
@@ -30,20 +30,20 @@ func machineCalled(name string, nodes []apitype.NodeView) (machine apitype.NodeV
 }
 
 // isStranded reports whether the schedule reads the folder of a machine that has left. A machine that is only offline may return.
-func (s *StoredLine) isStranded() bool { return s.hasLeft && s.stored.IsLauncher() }
+func (s *StoredCommandLine) isStranded() bool { return s.machineHasLeft && s.stored.IsLauncher() }
 
-func (s *StoredLine) cannotMove() error {
-	return s.retype(s.stored.Name + " reads a folder of " + s.machine.Name + ", which has left the cluster. An edit cannot move it, so nothing was changed.")
+func (s *StoredCommandLine) errCannotMove() error {
+	return s.errMustRetype(s.stored.Name + " reads a folder of " + s.machine.Name + ", which has left the cluster. An edit cannot move it, so nothing was changed.")
 }
 
-// namesOtherMachines reports whether an edited line chooses machines by name, and not those of the stored line.
+// namesOtherMachines reports whether the edited request selects machines by name, and differently from the stored request.
 func namesOtherMachines(edited, stored *request.Request) bool {
-	names := conditionsOnNames(edited)
-	return len(names) > 0 && !slices.Equal(names, conditionsOnNames(stored))
+	names := nodeNameConditions(edited)
+	return len(names) > 0 && !slices.Equal(names, nodeNameConditions(stored))
 }
 
-// conditionsOnNames returns the conditions of --on, --require and --set that choose machines by name.
-func conditionsOnNames(r *request.Request) (found []string) {
+// nodeNameConditions returns the conditions in --on, --require and --set that select machines by name.
+func nodeNameConditions(r *request.Request) (found []string) {
 	const key = "placement.require"
 	placement, _ := jobfile.SetEntries("placement", r.Set["placement"]) // package jobfile explains any other value
 	for _, list := range slices.Concat(r.Requirements(), []string{r.Set[key], placement[key]}) {

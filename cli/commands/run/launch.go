@@ -21,20 +21,23 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// failedKey is set in the key-value store of a launcher whose line has failed. A further attempt then comes from lanjobs retry.
+// failedKey is set in a launcher's key-value store when its command has failed. It tells the next attempt that lanjobs retry started it,
+// not an interruption.
 const failedKey = "failed"
 
-// launcher is the task that repeats a scheduled line (task/launcher.go). A nil launcher stands for a line that a person has typed.
+// launcher is the task that runs a schedule's stored command line (task/launcher.go). It is nil in a command that a user runs directly,
+// and the methods that the Executor calls accept that.
 type launcher struct {
-	task     *taskclient.Client
-	schedule string
-	parent   task.Parent
-	earlier  task.JobID // the job that an interrupted attempt has left
-	retried  bool
-	plan     *syncer.Plan // of a line with --sync, once it is known
+	task           *taskclient.Client
+	schedule       string
+	parent         task.Parent
+	interruptedJob task.JobID   // the job that an interrupted attempt submitted, or ""
+	retried        bool         // an earlier attempt failed, and lanjobs retry started this attempt
+	plan           *syncer.Plan // with --sync, set by storePlanCounts
 }
 
-// Launch implements task.LauncherCommand. dispatch parses a command line, and runs it with a function.
+// Launch implements task.LauncherCommand: it runs the schedule's stored arguments as lanjobs run. dispatch parses the arguments, and calls
+// the given RunFunc.
 func Launch(ctx context.Context, w *command.World, dispatch func(context.Context, []string, command.RunFunc) error) error {
 	t, err := taskclient.New(w.Machine.Getenv, w.Clock)
 	if err != nil {
@@ -53,7 +56,7 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 	if err != nil {
 		return err
 	}
-	err = dispatch(ctx, append([]string{"run"}, arguments...), commandFor(l).Run)
+	err = dispatch(ctx, append([]string{"run"}, arguments...), newCommand(l).Run)
 	if exit.Code(err) == exit.Bad {
 		_, _ = t.StatePut(ctx, failedKey, []byte("true"), nil) // without it, a retry only reports the same failure
 	}
@@ -75,13 +78,13 @@ func newLauncher(ctx context.Context, t *taskclient.Client) (*launcher, error) {
 	}
 	l := &launcher{task: t, schedule: info.JobName, parent: task.Parent{Job: info.JobID, Fence: info.Fence}, retried: failed > 0}
 	if submitted > failed {
-		l.earlier = task.JobID(child)
+		l.interruptedJob = task.JobID(child)
 	}
 	return l, nil
 }
 
-// child returns a spec as the launcher submits it.
-func (l *launcher) child(spec *task.Spec) *task.Spec {
+// childSpec returns a copy of spec that is marked as the launcher's child job. A nil launcher returns spec itself.
+func (l *launcher) childSpec(spec *task.Spec) *task.Spec {
 	if l == nil {
 		return spec
 	}
@@ -96,10 +99,10 @@ func (l *launcher) child(spec *task.Spec) *task.Spec {
 
 // resume returns the job of an interrupted attempt, or nil. A run keeps the list with which it began, so that no item runs twice.
 func (l *launcher) resume(ctx context.Context, c *command.Call) *apitype.SubmitReply {
-	if l == nil || l.earlier == "" {
+	if l == nil || l.interruptedJob == "" {
 		return nil
 	}
-	j, err := c.API.Read(ctx, apitype.GetJob.At(l.earlier))
+	j, err := c.API.Read(ctx, apitype.GetJob.At(l.interruptedJob))
 	if err != nil || j.State == task.JobCancelled {
 		return nil
 	}
@@ -107,8 +110,8 @@ func (l *launcher) resume(ctx context.Context, c *command.Call) *apitype.SubmitR
 	return &apitype.SubmitReply{ID: j.ID, Name: j.Name}
 }
 
-// retriesFailed reports whether a person has asked for this run, so that files that have failed are tried again.
-func (l *launcher) retriesFailed(ctx context.Context, c *command.Call) bool {
+// shouldRetryFailed reports whether items that failed before should run again. They do if a user has typed, triggered or retried this run.
+func (l *launcher) shouldRetryFailed(ctx context.Context, c *command.Call) bool {
 	if l == nil || l.retried {
 		return true
 	}
@@ -116,16 +119,17 @@ func (l *launcher) retriesFailed(ctx context.Context, c *command.Call) bool {
 	return err == nil && slices.ContainsFunc(s.Runs, func(r apitype.RunView) bool { return r.ID == l.parent.Job && r.Manual })
 }
 
-// givenName returns the --name of a scheduled command, or "". The arguments of its launcher lack that flag, because it names the schedule.
-func (l *launcher) givenName(r *request.Request) string {
+// explicitName returns the --name that the user gave a scheduled command, or "". The flag names the schedule, so it is not among the
+// launcher's arguments.
+func (l *launcher) explicitName(r *request.Request) string {
 	if l == nil || !r.IsCommand() || r.IsGeneratedName(l.schedule) {
 		return ""
 	}
 	return l.schedule
 }
 
-// notePlan stores the counts of a folder before its work.
-func (l *launcher) notePlan(ctx context.Context, f *syncer.Folder, p *syncer.Plan) {
+// storePlanCounts stores the item counts of a --sync plan before the work starts, for schedule show.
+func (l *launcher) storePlanCounts(ctx context.Context, f *syncer.Folder, p *syncer.Plan) {
 	if l == nil {
 		return
 	}
@@ -133,13 +137,13 @@ func (l *launcher) notePlan(ctx context.Context, f *syncer.Folder, p *syncer.Pla
 	if due := len(p.StepsWith(syncer.Start, syncer.Continue)); due > 0 {
 		counts := task.FileCounts{Done: p.UpToDate(), Doubtful: len(p.Doubts()), Waiting: due + len(p.StepsWith(syncer.Wait)),
 			Failed: len(p.StepsWith(syncer.Skip, syncer.Refuse))}
-		_ = l.count(ctx, counts, f.Replaced().Count()) // these are only shown, until noteSummary replaces them
+		_ = l.storeCounts(ctx, counts, f.Replaced().Count()) // these are only shown, until storeFinalCounts replaces them
 	}
 }
 
-// noteSummary stores the counts of a folder after its work. The alerts about failed files and results in doubt read those of the latest
-// successful run, and the ledger starts no job with "after" while they show open items. So a run must not succeed without them.
-func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
+// storeFinalCounts stores the item counts after a --sync run. The run must fail if they cannot be stored: alerts about failed and doubtful
+// items read the counts of the last successful run, and the ledger starts no "after" job while they show open items.
+func (l *launcher) storeFinalCounts(ctx context.Context, sum syncer.Summary) error {
 	if l == nil {
 		return nil
 	}
@@ -147,26 +151,24 @@ func (l *launcher) noteSummary(ctx context.Context, sum syncer.Summary) error {
 		_, _ = l.task.StatePut(ctx, task.ChildKey, nil, new(uint64(0)))
 	}
 	if l.plan != nil {
-		l.noteWaiting(ctx, waitingFiles(l.plan.StepsWith(syncer.Wait)))
+		l.storeWaitingFiles(ctx, oldestWaitingFiles(l.plan.StepsWith(syncer.Wait)))
 	}
 	counts := task.FileCounts{Done: sum.Done, Doubtful: sum.Doubtful, Waiting: sum.Waiting, Failed: sum.Failed}
 	if sum.IsMixed { // any result may come from the earlier inputs
 		counts.Waiting += counts.Done
 		counts.Done = 0
 	}
-	if err := l.count(ctx, counts, sum.Replaced); err != nil {
+	if err := l.storeCounts(ctx, counts, sum.Replaced); err != nil {
 		return fmt.Errorf("the results are in place, but the cluster cannot store how many files have failed: %w", err)
 	}
 	return nil
 }
 
-// noteWaiting stores the files that are left for the next run, so that the leader notices one that is left out for ever.
-func (l *launcher) noteWaiting(ctx context.Context, files []task.WaitingFile) {
-	if len(files) == 0 {
-		return
-	}
-	if text, err := json.Marshal(files); err == nil {
-		_, _ = l.task.StatePut(ctx, task.WaitingKey, text, nil) // a loss only delays an alert
+// storeWaitingFiles stores the files that are postponed to the next run, so that the leader can raise an alert for a file that is
+// postponed for ever.
+func (l *launcher) storeWaitingFiles(ctx context.Context, files []task.WaitingFile) {
+	if len(files) > 0 {
+		_ = l.storeJSON(ctx, task.WaitingKey, files) // a loss only delays an alert
 	}
 }
 
@@ -176,8 +178,9 @@ const (
 	maxWaitingName  = 300
 )
 
-// waitingFiles returns the sources of some steps that have not changed for the longest time. A row counts as one source.
-func waitingFiles(steps []*syncer.Step) []task.WaitingFile {
+// oldestWaitingFiles returns the name, size and mtime of up to maxWaitingFiles items, least recently modified first. All input files of a
+// row count as one entry.
+func oldestWaitingFiles(steps []*syncer.Step) []task.WaitingFile {
 	all := task.Map(steps, func(s *syncer.Step) task.WaitingFile {
 		waiting := task.WaitingFile{Name: clip.LastBytes(s.Show(), maxWaitingName)}
 		for _, file := range slices.Concat(s.Inputs()...) {
@@ -192,12 +195,17 @@ func waitingFiles(steps []*syncer.Step) []task.WaitingFile {
 	return all[:min(len(all), maxWaitingFiles)]
 }
 
-// count stores the counts that schedule show prints.
-func (l *launcher) count(ctx context.Context, n task.FileCounts, kept replaced.Amount) error {
+// storeCounts stores the counts that schedule show prints.
+func (l *launcher) storeCounts(ctx context.Context, n task.FileCounts, kept replaced.Amount) error {
 	n.Replaced, n.ReplacedBytes = kept.Files, kept.Bytes
-	text, err := json.Marshal(n)
+	return l.storeJSON(ctx, task.CountsKey, n)
+}
+
+// storeJSON writes value to the launcher's key-value store.
+func (l *launcher) storeJSON(ctx context.Context, key string, value any) error {
+	text, err := json.Marshal(value)
 	if err == nil {
-		_, err = l.task.StatePut(ctx, task.CountsKey, text, nil)
+		_, err = l.task.StatePut(ctx, key, text, nil)
 	}
 	return err
 }

@@ -17,11 +17,11 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// This file is for people who have left out the "--" before a command, so that its program is mistaken for a job file, and for
-// those who add a list with :::.
+// This file explains two mistakes: a missing "--" before the command, which makes its program look like a job file, and a list in GNU
+// parallel's ::: syntax.
 
-// suggestList replaces the error about the operands if they have a list as GNU parallel takes it. Its advice corrects both mistakes at once.
-func (e *Executor) suggestList(err error) error {
+// explainColonList replaces err if the operands are a command with a ::: list and no "--". The new error corrects both mistakes at once.
+func (e *Executor) explainColonList(err error) error {
 	name := e.request.Operands[0]
 	_, isRecipe := recipe.Text(name)
 	if isRecipe || loader.LooksLikeJobFile(name) || !cmdline.HasColons(e.request.Operands) {
@@ -36,8 +36,9 @@ func (e *Executor) suggestList(err error) error {
 	return e.call.Usage("a command needs -- before it, and %s starts no list here.\n%s%s", marker, exit.Indent, advice)
 }
 
-// suggestCommand adds a hint to the error of a job file, if its name may be that of a program.
-func (e *Executor) suggestCommand(f *loader.File, err error) error {
+// suggestMissingDashes adds a hint to the error from loading a job file, if the file's name may be a program that lacks the "--" before
+// it.
+func (e *Executor) suggestMissingDashes(f *loader.File, err error) error {
 	refused, isExplained := errors.AsType[*exit.Error](err)
 	if !isExplained || refused.Cause != task.ErrInvalid || loader.LooksLikeJobFile(f.Name) {
 		return err
@@ -58,9 +59,9 @@ func (e *Executor) suggestCommand(f *loader.File, err error) error {
 	return refused
 }
 
-// confirmColons shows the line that was probably meant if a command has a list as GNU parallel takes it, and asks whether to run it as it is
-// typed. It returns an error if the answer is no.
-func confirmColons(ctx context.Context, c *command.Call, req *request.Request) error {
+// confirmColonList warns if a command contains a ::: list, shows the command that was probably meant, and asks whether to run it as typed.
+// It returns an error if the user declines.
+func confirmColonList(ctx context.Context, c *command.Call, req *request.Request) error {
 	if !cmdline.HasColons(req.Command) {
 		return nil
 	}

@@ -22,13 +22,13 @@ import (
 	"lanjobs/transport"
 )
 
-// embeddedDirs limits how many lanjobs run commands may run an embedded node at the same time.
-const embeddedDirs = 64
+// maxEmbeddedNodes limits how many lanjobs run commands may run an embedded node at the same time.
+const maxEmbeddedNodes = 64
 
-// embeddedReady is how long a node in this process may take to become ready.
-const embeddedReady = 15 * time.Second
+// embeddedReadyTimeout is how long a node in this process may take to become ready.
+const embeddedReadyTimeout = 15 * time.Second
 
-// withNode calls work when c.API leads to a node. That runs in this process if there is no other, or with --local.
+// withNode connects c.API to a node and calls work. With --local, or if no node is running, it starts an embedded node in this process.
 func (e *Executor) withNode(ctx context.Context, work func(context.Context) error) error {
 	c := e.call
 	if catch := c.Host.CatchBrokenPipes; catch != nil { // so that this command can stop its job, or say that it keeps running
@@ -37,7 +37,7 @@ func (e *Executor) withNode(ctx context.Context, work func(context.Context) erro
 	if !e.request.Place.Local {
 		switch _, err := c.RecentStatus(ctx); {
 		case err == nil:
-			e.mentionAlert(ctx)
+			e.showUrgentAlerts(ctx)
 			return work(ctx)
 		case !errors.Is(err, transport.ErrNoNode):
 			return err
@@ -59,7 +59,7 @@ func (e *Executor) withNode(ctx context.Context, work func(context.Context) erro
 // runEmbedded calls work with a node in this process, which is its own cluster and opens no port.
 func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) error) error {
 	c := e.call
-	dir, unlock, err := embeddedDir(c)
+	dir, unlock, err := lockEmbeddedDir(c)
 	if err != nil {
 		return err
 	}
@@ -96,13 +96,14 @@ func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) e
 	return work(ctx)
 }
 
-// embeddedDir returns a data folder that no other run uses, and that has no foreign files: <data-dir>-run, <data-dir>-run-2 and so on.
-func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
+// lockEmbeddedDir locks and returns a data folder for an embedded node: the first of <data-dir>-run, <data-dir>-run-2 and so on that is
+// not in use and holds no unrelated files.
+func lockEmbeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 	base, err := filepath.Abs(c.Reach.DataDir())
 	if err != nil {
 		return "", nil, err
 	}
-	for i := 1; i <= embeddedDirs; i++ {
+	for i := 1; i <= maxEmbeddedNodes; i++ {
 		dir = base + "-run"
 		if i > 1 {
 			dir += "-" + strconv.Itoa(i)
@@ -121,13 +122,13 @@ func embeddedDir(c *command.Call) (dir string, unlock func(), err error) {
 			return dir, unlock, nil
 		}
 	}
-	return "", nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%d other lanjobs run commands are already running without a node, which is the limit.", embeddedDirs)}
+	return "", nil, &exit.Error{Code: exit.Conflict, Detail: fmt.Sprintf("%d other lanjobs run commands are already running without a node, which is the limit.", maxEmbeddedNodes)}
 }
 
 // awaitReady waits until the embedded node is the leader and can run tasks. Before that, it would report that no machine can run the job.
 func awaitReady(ctx context.Context, c *command.Call) error {
-	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+embeddedReady.String(), "")
-	return client.Poll(ctx, c.API.Clock, 10*time.Millisecond, embeddedReady, late, func() (bool, error) {
+	late := task.NewProblem(task.ErrNoLeader, "the node in this process was not ready within "+embeddedReadyTimeout.String(), "")
+	return client.Poll(ctx, c.API.Clock, 10*time.Millisecond, embeddedReadyTimeout, late, func() (bool, error) {
 		v, err := c.API.Try(ctx, apitype.GetStatus)
 		if exit.Code(err) == exit.Unreachable {
 			return false, nil

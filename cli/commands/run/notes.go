@@ -17,35 +17,35 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// noteUnused says that a flag does nothing, if it was given.
-func (e *Executor) noteUnused(given bool, flag, why string) {
+// noteNoEffect prints that a flag has no effect, if given is true.
+func (e *Executor) noteNoEffect(given bool, flag, why string) {
 	if given {
 		e.call.SayNoEffect(flag, why)
 	}
 }
 
-// noteIdleFlags says which flags do nothing for this job.
-func (e *Executor) noteIdleFlags(spec *task.Spec) {
+// noteIneffectiveFlags prints a note for each given flag that has no effect on this job.
+func (e *Executor) noteIneffectiveFlags(spec *task.Spec) {
 	r := e.request
 	hasInto := r.Results.Into != ""
 	hasKeepTime := r.Results.KeepReplaced != ""
 	switch {
 	case !spec.HasResults():
 		const why = "on a job without results"
-		e.noteUnused(r.Results.Force && !r.Results.Sync, "force", why) // with --sync, it runs the rows in doubt again
-		e.noteUnused(hasInto, "into", why)
-		e.noteUnused(hasKeepTime && !r.Results.Sync, "keep-replaced", why)
+		e.noteNoEffect(r.Results.Force && !r.Results.Sync, "force", why) // with --sync, it runs the rows in doubt again
+		e.noteNoEffect(hasInto, "into", why)
+		e.noteNoEffect(hasKeepTime && !r.Results.Sync, "keep-replaced", why)
 	case r.Detach:
 		const why = "with --detach, which fetches no results; give it to lanjobs get"
-		e.noteUnused(hasInto && !r.Results.SkipExisting, "into", why)
-		e.noteUnused(r.Results.Force, "force", why)
-		e.noteUnused(hasKeepTime, "keep-replaced", why)
+		e.noteNoEffect(hasInto && !r.Results.SkipExisting, "into", why)
+		e.noteNoEffect(r.Results.Force, "force", why)
+		e.noteNoEffect(hasKeepTime, "keep-replaced", why)
 	}
-	e.noteUnused(r.Place.Local && e.call.Reach.Cluster != "", "cluster", "with --local: the job runs on this machine alone")
+	e.noteNoEffect(r.Place.Local && e.call.Reach.Cluster != "", "cluster", "with --local: the job runs on this machine alone")
 }
 
-// noteResults says before the work where the results go, and which of them would not replace a file.
-func (e *Executor) noteResults(spec *task.Spec) {
+// noteResultPaths prints, before the job runs, where its results go and which existing files they will not replace.
+func (e *Executor) noteResultPaths(spec *task.Spec) {
 	for _, p := range spec.Params {
 		if p.Type != task.ParamResult || p.Value == "" {
 			continue
@@ -60,8 +60,8 @@ func (e *Executor) noteResults(spec *task.Spec) {
 	}
 }
 
-// noteFixedSchedule says how a schedule from --set schedule.… differs from a line in a crontab.
-func noteFixedSchedule(c *command.Call, spec *task.Spec) {
+// noteSetScheduleLimits prints how a schedule made with --set schedule.… behaves differently from a cron job.
+func noteSetScheduleLimits(c *command.Call, spec *task.Spec) {
 	if spec.Schedule == nil {
 		return
 	}
@@ -81,9 +81,9 @@ func noteFixedSchedule(c *command.Call, spec *task.Spec) {
 	}
 }
 
-// sayFailedSetups prints the output of the setup scripts for which a job has failed. It is for run -k and -o csv, which have only the
-// output of attempts that count.
-func (e *Executor) sayFailedSetups(ctx context.Context, spec *task.Spec, job *apitype.JobView) {
+// printFailedSetups prints the output of the setup scripts that made a job fail. Only -k and -o csv need this, because they hide the
+// output of discarded attempts.
+func (e *Executor) printFailedSetups(ctx context.Context, spec *task.Spec, job *apitype.JobView) {
 	if !e.hidesAttempts() || !spec.HasSetup() || job.State != task.JobFailed {
 		return
 	}
@@ -96,8 +96,9 @@ func (e *Executor) sayFailedSetups(ctx context.Context, spec *task.Spec, job *ap
 	}
 }
 
-// sayWhatStays says what a job that keeps running still needs from this machine.
-func (e *Executor) sayWhatStays(id task.JobID, spec *task.Spec) {
+// noteJobKeepsRunning tells a user who has stopped following a job whether it still needs this machine, and how to fetch its results
+// later.
+func (e *Executor) noteJobKeepsRunning(id task.JobID, spec *task.Spec) {
 	c := e.call
 	switch {
 	case spec.Home.Offer != "":
@@ -117,8 +118,9 @@ func (e *Executor) sayWhatStays(id task.JobID, spec *task.Spec) {
 	}
 }
 
-// noteLaterEdits is for a detached command that must wait. Its author may go on to edit the script for the next experiment.
-func (e *Executor) noteLaterEdits(ctx context.Context, id task.JobID, spec *task.Spec) {
+// noteScriptIsReadLate points out that a detached command's queued tasks read its script only when they start. The user may be about to
+// edit the script for the next experiment.
+func (e *Executor) noteScriptIsReadLate(ctx context.Context, id task.JobID, spec *task.Spec) {
 	if !e.request.IsCommand() || spec.Schedule != nil {
 		return
 	}
@@ -131,12 +133,12 @@ func (e *Executor) noteLaterEdits(ctx context.Context, id task.JobID, spec *task
 		return
 	}
 	e.call.Report.Note("lanjobs: note: a task reads %s only when it starts, so later edits count. With --files, a job keeps the version that you submit.",
-		showFew(scripts))
+		formatFileList(scripts))
 }
 
-// notePrefix says once how to get the output without the names of the shards, which spoil a file of data.
-func (e *Executor) notePrefix() {
-	e.prefixNote.Do(func() {
+// noteOutputPrefix prints once how to turn off the task-name prefix of output lines, which would corrupt redirected data.
+func (e *Executor) noteOutputPrefix() {
+	e.prefixNoteOnce.Do(func() {
 		e.call.Report.Note("lanjobs: note: each line of the output begins with the name of its task. %s", report.Adding(report.OutputAlone, "-k"))
 	})
 }

@@ -19,7 +19,7 @@ func TestForceWithoutResultsHasAnEffectOnlyWithSync(t *testing.T) {
 		e := &Executor{call: &command.Call{Screen: &screen.Screen{Stderr: &said, Getenv: os.Getenv}, Report: report.New(&screen.Screen{Stderr: &said, Getenv: os.Getenv})}, request: &request.Request{}}
 		e.request.Results.Force = true
 		e.request.Results.Sync = syncs
-		e.noteIdleFlags(&task.Spec{})
+		e.noteIneffectiveFlags(&task.Spec{})
 		if strings.Contains(said.String(), "--force has no effect") == syncs {
 			t.Errorf("with --sync=%t: %q", syncs, said.String())
 		}

@@ -12,19 +12,20 @@ import (
 	"lanjobs/task/policy/roster"
 )
 
-// otherCopies lists the machines whose files are known to differ from those of placement.prefer_same_files.
-type otherCopies []string
+// differingMachines lists the machines that have reported other contents for the files in placement.prefer_same_files.
+type differingMachines []string
 
-// note reports whether a machine has given a shard back for such files, and says so once for each machine.
-func (told *otherCopies) note(c *command.Call, e task.Event) bool {
+// handleEvent reports whether e says that a machine returned a shard because its preferred files differ. It prints a note the first time
+// for each machine.
+func (seen *differingMachines) handleEvent(c *command.Call, e task.Event) bool {
 	if e.Lacks.Kind != task.NeedPreferred {
 		return false
 	}
-	if slices.Contains(*told, e.NodeName) {
+	if slices.Contains(*seen, e.NodeName) {
 		return true
 	}
 	difference := screen.OneLine(apitype.Unmet(e))
-	switch before := len(*told); {
+	switch before := len(*seen); {
 	case before == 0: // the results may come from other files than the user's
 		c.Report.Note("lanjobs: note: %s: %s.", e.NodeName, difference)
 		c.Report.Note("%sThe machines that differ least do the work, with their own files. %s", exit.Indent, report.Adding(report.SendFolder, "--files", "."))
@@ -33,6 +34,6 @@ func (told *otherCopies) note(c *command.Call, e task.Event) bool {
 	case before == roster.Few:
 		c.Report.Detail("lanjobs: note: the files differ on further machines.")
 	}
-	*told = append(*told, e.NodeName)
+	*seen = append(*seen, e.NodeName)
 	return true
 }

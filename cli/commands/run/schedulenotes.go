@@ -23,19 +23,20 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// This file has the notes about a line with --schedule that probably does not do what its author expects. They are guesses, and change
-// nothing.
+// This file prints notes about a schedule that probably does not do what its author expects. They are heuristics, and never change the
+// schedule.
 
-// noteFilledInDate points out a date that the person's shell has filled in. earlier is the line that r replaces in an edit, or nil.
-func noteFilledInDate(c *command.Call, r, earlier *request.Request) {
+// noteExpandedDate points out a date that the user's shell has expanded, and that every run will therefore reuse. earlier is the request
+// that r replaces in an edit, or nil.
+func noteExpandedDate(c *command.Call, r, earlier *request.Request) {
 	if found := cmdline.FilledInDate(c, r, earlier); found.What != "" {
 		c.Report.Note("lanjobs: note: %s", found)
 	}
 }
 
-// noteRivals names the schedules that make the results of a new or edited one in another way, and reports whether there are any.
-// A paused one counts, because nothing warns when it is resumed.
-func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bool) {
+// noteConflictingSchedules names the other schedules that write the same results as spec with a different command, and reports whether
+// there are any. Paused schedules count, because nothing warns when they are resumed.
+func noteConflictingSchedules(ctx context.Context, c *command.Call, spec *task.Spec) (found bool) {
 	if !spec.IsLauncher() {
 		return false
 	}
@@ -43,7 +44,7 @@ func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bo
 	if err != nil {
 		return false // storing the schedule reports the error
 	}
-	line := rival.LineOf(spec)
+	own := rival.LineOf(spec)
 	dir, _ := task.Literal(spec.Stages[0].Workdir)
 	for _, other := range all.Items {
 		mayBeRival := other.Name != spec.Name && other.Folder == dir
@@ -51,19 +52,19 @@ func noteRivals(ctx context.Context, c *command.Call, spec *task.Spec) (found bo
 			continue
 		}
 		stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(other.Name))
-		if err != nil || !line.IsRivalOf(rival.LineOf(stored)) {
+		if err != nil || !own.IsRivalOf(rival.LineOf(stored)) {
 			continue
 		}
 		found = true
 		c.Report.Note("lanjobs: note: the schedule %s makes the same results in another way, so the two would replace them in turn.%s",
-			other.Name, howToRemove(c, other.Name))
+			other.Name, removalHint(c, other.Name))
 	}
 	return found
 }
 
-// noteSameWork names the other schedules with the command of a new one. Whoever types a line again with another hour or argument
-// probably means to change it.
-func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
+// noteDuplicateSchedule names an existing schedule that has the same command as the new schedule. A user who retypes a command with
+// another time or argument probably meant to change the schedule, not to add a second.
+func (s *scheduleBuilder) noteDuplicateSchedule(ctx context.Context, name string) {
 	c := s.call
 	all, err := client.Gather(ctx, c.API, apitype.ListSchedules)
 	if err != nil || slices.ContainsFunc(all.Items, func(v apitype.ScheduleView) bool { return v.Name == name }) {
@@ -73,7 +74,7 @@ func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
 	at := slices.IndexFunc(all.Items, func(v apitype.ScheduleView) bool { return s.request.IsWorkOf(v.Line) })
 	if at < 0 && s.request.IsGeneratedName(name) {
 		what = "this command with other arguments"
-		at = slices.IndexFunc(all.Items, s.mayBeRetyped)
+		at = slices.IndexFunc(all.Items, s.mayBeEarlierVersion)
 	}
 	if at < 0 {
 		return
@@ -81,11 +82,12 @@ func (s *scheduledLine) noteSameWork(ctx context.Context, name string) {
 	other := all.Items[at]
 	place := screen.Optional(" on %s", other.Machine) + screen.Optional(" in %s", other.Folder)
 	c.Report.Note("lanjobs: note: the schedule %s already has %s%s, %s. This line adds another one.%s",
-		other.Name, what, place, other.When, howToRemove(c, other.Name))
+		other.Name, what, place, other.When, removalHint(c, other.Name))
 }
 
-// mayBeRetyped reports whether a schedule without a name of its own runs the program and the script of this line, in the same place.
-func (s *scheduledLine) mayBeRetyped(other apitype.ScheduleView) bool {
+// mayBeEarlierVersion reports whether other has a generated name, and runs the same program and script as this request on the same machine
+// and in the same folder.
+func (s *scheduleBuilder) mayBeEarlierVersion(other apitype.ScheduleView) bool {
 	r := s.request
 	isInOtherFolder := other.Folder != "" && other.Folder != r.Dir
 	isOnOtherMachine := s.needsThisMachine() && other.Machine != s.self.Name
@@ -100,8 +102,8 @@ func (s *scheduledLine) mayBeRetyped(other apitype.ScheduleView) bool {
 	return script < 0 || strings.Contains(other.Line, r.Command[script])
 }
 
-// noteNameless says how to name a new schedule whose generated name does not tell what it runs.
-func (s *scheduledLine) noteNameless(ctx context.Context, name string) {
+// suggestName suggests --name for a new schedule whose generated name does not show what it runs.
+func (s *scheduleBuilder) suggestName(ctx context.Context, name string) {
 	c := s.call
 	if !s.request.IsNameless() {
 		return
@@ -110,20 +112,21 @@ func (s *scheduledLine) noteNameless(ctx context.Context, name string) {
 		return // the person has read the note when the schedule was new
 	}
 	c.Report.Note("lanjobs: note: the schedule is called %s, because a generated name takes only a-z and 0-9 from the program's name. "+
-		"For a name in any script, type the line with --name NAME.%s", name, howToRemove(c, name))
+		"For a name in any script, type the line with --name NAME.%s", name, removalHint(c, name))
 }
 
-// howToRemove returns a further line for a note about an earlier schedule. After a dry run, nothing would be left in its place.
-func howToRemove(c *command.Call, name string) string {
+// removalHint returns a line, to append to a note, with the command that removes a schedule. It returns "" in a dry run, which creates no
+// replacement.
+func removalHint(c *command.Call, name string) string {
 	if c.Opt.DryRun {
 		return ""
 	}
 	return "\n" + exit.Indent + report.Typing(report.RemoveReplaced, paste.Command("lanjobs schedule rm %s", name)).String()
 }
 
-// meetsOwnResults reports whether each run of the request makes a result of the same name again, and may not replace it.
-func (e *Executor) meetsOwnResults(ctx context.Context, spec *task.Spec) bool {
-	if e.request.Results.Force || e.request.Results.SkipExisting || e.syncs(ctx) {
+// conflictsWithLastRun reports whether every run writes a result of the same name without being allowed to replace it.
+func (e *Executor) conflictsWithLastRun(ctx context.Context, spec *task.Spec) bool {
+	if e.request.Results.Force || e.request.Results.SkipExisting || e.usesSync(ctx) {
 		return false
 	}
 	mayChange := func(variable string) bool { return !task.IsItemVar(variable) }
@@ -133,9 +136,10 @@ func (e *Executor) meetsOwnResults(ctx context.Context, spec *task.Spec) bool {
 	return slices.ContainsFunc(spec.Stages[len(spec.Stages)-1].Results, isFixed)
 }
 
-// noteRareRuns says which changes a scheduled single command waits for. The author of a backup script expects it to run each time.
-func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
-	cfg, err := e.folderConfig(ctx, s)
+// noteRunsOnlyOnChange points out that a scheduled single command with --sync runs only when certain files change. The author of a backup
+// script expects it to run every time.
+func (e *Executor) noteRunsOnlyOnChange(ctx context.Context, s *series.Series) {
+	cfg, err := e.syncerConfig(ctx, s)
 	if err != nil {
 		return
 	}
@@ -151,11 +155,12 @@ func (e *Executor) noteRareRuns(ctx context.Context, s *series.Series) {
 	if err == nil && !c.AlwaysRuns && missesInputs {
 		files := task.Map(task.OnlyFiles(s.Outline.AllFiles()), func(file task.File) string { return file.Name })
 		e.call.Report.Note("lanjobs: note: with --sync, this runs once, and then only after a change of %s. To run it each time, leave out --sync%s.",
-			cmp.Or(showFew(slices.Concat(c.Files, files)), "the command"), forceFor(s.Outline))
+			cmp.Or(formatFileList(slices.Concat(c.Files, files)), "the command"), forceAdvice(s.Outline))
 	}
 }
 
-func forceFor(spec *task.Spec) string {
+// forceAdvice returns the clause that suggests --force, or "" if the job has no results.
+func forceAdvice(spec *task.Spec) string {
 	if len(spec.Stages[0].Results) == 0 {
 		return ""
 	}

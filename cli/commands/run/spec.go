@@ -15,16 +15,16 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// spec returns the job that the request describes. With --dry-run, it prints what a command would do.
-func (e *Executor) spec(ctx context.Context) (*task.Spec, error) {
+// buildSpec returns the spec of the request's job. For a typed command with --dry-run, it also prints what the job would do.
+func (e *Executor) buildSpec(ctx context.Context) (*task.Spec, error) {
 	if e.request.IsCommand() {
 		return e.commandSpec(ctx)
 	}
-	given, err := e.operands(ctx)
+	given, err := e.readOperands(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return e.loadOne(ctx, given)
+	return e.loadSingleJob(ctx, given)
 }
 
 func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
@@ -34,12 +34,12 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 		return nil, err
 	}
 	e.unanswered = job.Unanswered()
-	e.listed = job.Listed
+	e.inputOrder = job.Listed
 	if e.request.StandsIn() { // only its program decides its exit code
 		job.Spec.Stages[0].Strict = false
 	}
-	if e.scheduling != nil { // people know the work by the name of its schedule
-		job.Spec.Name = cmp.Or(e.scheduling.Name, job.Spec.Name)
+	if e.scheduleRequest != nil { // people know the work by the name of its schedule
+		job.Spec.Name = cmp.Or(e.scheduleRequest.Name, job.Spec.Name)
 	}
 	if c.Opt.DryRun {
 		err = c.Screen.Write(c.Screen.Out().Text(job.Describe()))
@@ -51,35 +51,35 @@ func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
 	load := func() (*typed.Job, error) {
 		return typed.NewJob(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	}
-	// These lines watch ctx themselves, so that they remove the saved input, and leave no marker in the folder of a build.
+	// These requests must clean up after Ctrl-C (the saved stdin, or the marker file in a build's folder), so they are not abandoned midway.
 	if e.request.List.Repeat.HasBlocks() || e.request.StandsIn() {
 		return load()
 	}
 	return command.Interruptible(ctx, load)
 }
 
-// operands reads the job file of the request, and the values for its parameters.
-func (e *Executor) operands(ctx context.Context) (*loader.Operands, error) {
+// readOperands reads the request's job file and the values for its parameters.
+func (e *Executor) readOperands(ctx context.Context) (*loader.Operands, error) {
 	given, err := e.loader.ReadOperands(ctx, e.request.Operands, false)
 	if err != nil {
-		return nil, e.suggestList(err)
+		return nil, e.explainColonList(err)
 	}
 	return given, e.request.CheckJobFileFlags()
 }
 
-// loadOne loads a job file that must have one job.
-func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.Spec, error) {
+// loadSingleJob loads a job file that must contain exactly one job, and drops that job's schedule.
+func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*task.Spec, error) {
 	c := e.call
 	specs, _, err := e.loader.LoadAll(ctx, given)
 	if err != nil {
-		return nil, e.suggestCommand(&given.Files[0], err)
+		return nil, e.suggestMissingDashes(&given.Files[0], err)
 	}
 	file := e.request.Operands[0]
 	if len(specs) > 1 {
-		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. %s", file, len(specs), e.asSubmit(report.MeantSubmit, "--wait"))
+		return nil, c.Usage("%s has %d jobs, but lanjobs run accepts only one. %s", file, len(specs), e.submitHint(report.MeantSubmit, "--wait"))
 	}
-	if specs[0].Schedule != nil && e.scheduling != nil {
-		return nil, c.Usage("%s has a schedule of its own, so it takes no --schedule. %s", file, e.asSubmit(report.SubmitSchedule))
+	if specs[0].Schedule != nil && e.scheduleRequest != nil {
+		return nil, c.Usage("%s has a schedule of its own, so it takes no --schedule. %s", file, e.submitHint(report.SubmitSchedule))
 	}
 	if specs[0].Schedule != nil {
 		c.Report.Note("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
@@ -93,8 +93,8 @@ func (e *Executor) loadOne(ctx context.Context, given *loader.Operands) (*task.S
 	return specs[0], nil
 }
 
-// asSubmit returns the step that submits the job file of the request, with the same values and to the same cluster.
-func (e *Executor) asSubmit(kind report.StepKind, flags ...string) report.Step {
+// submitHint returns a hint with the lanjobs submit command for the same job file, values and cluster.
+func (e *Executor) submitHint(kind report.StepKind, flags ...string) report.Step {
 	kept := e.call.RetypeOnly("set", "upload", "dry-run", "cluster", "data-dir")
 	return report.Typing(kind, paste.Command("lanjobs submit %s", slices.Concat(e.request.Operands, kept, flags)))
 }

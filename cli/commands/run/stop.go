@@ -15,7 +15,8 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// This file stops the jobs of a node that runs in this process. Nobody gets the alerts of that node, so the command names a missing cleanup.
+// This file stops the jobs of an embedded node. Nobody sees that node's alerts, so the command itself warns of cleanup stages that did not
+// finish.
 
 // embeddedGrace is how long a cancelled job may take to end. It is longer than any sensible stop_grace; a second Ctrl-C ends the wait.
 const embeddedGrace = 5 * time.Minute
@@ -30,7 +31,7 @@ func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(c.Host.Abort, cancel)()
-	j := apitype.JobView{ID: id} // without an answer, the job counts as one without a cleanup
+	j := apitype.JobView{ID: id} // if the request fails, assume that the job has no cleanup stage
 	if known, err := c.API.Try(ctx, apitype.GetJob.At(id)); err == nil {
 		j = *known
 	}
@@ -41,16 +42,17 @@ func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 	}
 	if !protectsCleanup || !await.IsCleaningUp(&j) { // a cancel stops a cleanup that runs
 		if _, err := c.API.Write(ctx, apitype.CancelJob.At(id).Set("reason", reason)); err != nil {
-			sayMissingCleanups(c, &j)
+			warnOfUnfinishedCleanups(c, &j)
 			return
 		}
 	}
-	awaitCleanups(ctx, c, j)
+	awaitStopped(ctx, c, j)
 }
 
-// cancelLeftovers cancels the unfinished jobs that a killed `lanjobs run` process has left in the data folder. It waits for their cleanups,
-// which would otherwise take back the preparation of the new job. An attached step waits for all of them, because it may write the same files.
-func cancelLeftovers(ctx context.Context, c *command.Call, isStep bool) error {
+// cancelLeftovers cancels the unfinished jobs that a killed lanjobs run has left in the data folder. It waits for their cleanup stages,
+// which could otherwise undo the new job's setup. With waitForAll it waits for every such job: an attached build step may write the same
+// files.
+func cancelLeftovers(ctx context.Context, c *command.Call, waitForAll bool) error {
 	all, err := client.Gather(ctx, c.API, apitype.ListJobs)
 	if err != nil {
 		return err
@@ -60,30 +62,31 @@ func cancelLeftovers(ctx context.Context, c *command.Call, isStep bool) error {
 		if err := c.API.CancelUnasked(ctx, j.ID, "left by an earlier lanjobs run"); err != nil {
 			return err
 		}
-		if isStep || hasCleanup(&j) {
-			awaitCleanups(ctx, c, j)
+		if waitForAll || hasCleanup(&j) {
+			awaitStopped(ctx, c, j)
 		}
 	}
 	return nil
 }
 
-// awaitCleanups waits until a job has ended or ctx does. j is its last known state.
-func awaitCleanups(ctx context.Context, c *command.Call, j apitype.JobView) {
+// awaitStopped waits until a stopped job has ended or ctx is done. It then saves the job's written files, and reports failed or unfinished
+// cleanup stages. j is the job's last known state.
+func awaitStopped(ctx context.Context, c *command.Call, j apitype.JobView) {
 	now, _ := follow.Jobs(ctx, c.API, []task.JobID{j.ID}, client.Cursor{}, follow.Silent(c.Screen))
 	if len(now) > 0 && now[0].ID != "" {
 		j = now[0]
 	}
 	rescueWritten(ctx, c, &j)
 	await.SayWarnings(c, &j)
-	sayCleanupFailures(ctx, c, &j)
-	sayMissingCleanups(c, &j)
+	reportCleanupErrors(ctx, c, &j)
+	warnOfUnfinishedCleanups(c, &j)
 }
 
-// sayCleanupFailures says how the cleanups of a stopped job have failed. Nobody follows their output any more.
-func sayCleanupFailures(ctx context.Context, c *command.Call, j *apitype.JobView) {
+// reportCleanupErrors prints the errors of a stopped job's cleanup stages, whose output is no longer being followed.
+func reportCleanupErrors(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	dead, err := c.API.Try(ctx, apitype.ListDead.Set("job", string(j.ID)))
 	if err != nil {
-		return // sayMissingCleanups still names them
+		return // warnOfUnfinishedCleanups still names them
 	}
 	for _, group := range dead.Items {
 		isItsCleanup := func(st apitype.StageView) bool { return st.Cleanup && st.Name == group.Stage }
@@ -97,8 +100,8 @@ func hasCleanup(j *apitype.JobView) bool {
 	return slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.Cleanup })
 }
 
-// sayMissingCleanups names the cleanups that a job which has begun still owes.
-func sayMissingCleanups(c *command.Call, j *apitype.JobView) {
+// warnOfUnfinishedCleanups warns of each cleanup stage of a started job that has failed or not finished.
+func warnOfUnfinishedCleanups(c *command.Call, j *apitype.JobView) {
 	settled := task.Map([]task.StageState{task.StageSucceeded, task.StagePartial, task.StageSkipped}, task.StageState.String)
 	for _, st := range j.Stages {
 		if j.Started == nil || !st.Cleanup || slices.Contains(settled, st.State) {

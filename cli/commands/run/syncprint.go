@@ -19,26 +19,26 @@ import (
 	"lanjobs/task"
 )
 
-// rowPrinter prints the answers of all rows from the record of --sync, in the form that the line asks for.
+// rowPrinter prints the cached output of every row of a --sync command: as plain text, JSON records or a CSV table.
 type rowPrinter struct {
-	executor *Executor
-	series   *series.Series
-	table    *itemtable.Table // with -o csv
-	out      *bufio.Writer
-	sum      hash.Hash // of all that out has got, with -o
-	buffer   []byte
-	printed  int  // rows
-	shown    bool // a single command has run, and its output was printed as it came
+	executor    *Executor
+	series      *series.Series
+	table       *itemtable.Table // with -o csv
+	out         *bufio.Writer
+	sum         hash.Hash // with -o, hashes everything written to out
+	buffer      []byte
+	rowsPrinted int  // counts the calls of Print
+	wasStreamed bool // a single command has run, and its output was already printed live
 }
 
-// printsAllRows reports whether the command also prints the output of the rows that are up to date. A single command always prints its answer, or
-// its second run would empty the file behind a >.
+// printsAllRows reports whether the cached output of up-to-date rows is printed too. A single command always prints it, or a second run
+// would empty the file that stdout is redirected to.
 func (e *Executor) printsAllRows(s *series.Series) bool {
 	isSingleCommand := s.IsSingle() && e.launcher == nil
-	return s.Rows != nil && (e.keepsOrder() || e.request.Output.Table || isSingleCommand)
+	return s.Rows != nil && (e.hidesAttempts() || isSingleCommand)
 }
 
-// newRowPrinter returns nil if the command prints only what its tasks print now.
+// newRowPrinter returns a rowPrinter, or nil if only the output of the tasks that run now is printed.
 func (e *Executor) newRowPrinter(s *series.Series) *rowPrinter {
 	if !e.printsAllRows(s) {
 		return nil
@@ -59,7 +59,7 @@ type writerFunc func([]byte) (int, error)
 
 func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
 
-// write asks the screen for its stream each time, because a status line replaces that.
+// write hashes b and writes it to stdout. It looks up Screen.Stdout on every call, because the status line replaces that writer.
 func (p *rowPrinter) write(b []byte) (int, error) {
 	if p.sum != nil {
 		p.sum.Write(b)
@@ -78,7 +78,7 @@ func (p *rowPrinter) Flush() error { return p.out.Flush() }
 
 // Print implements syncer.Printer.
 func (p *rowPrinter) Print(row syncer.Outcome) error {
-	p.printed++
+	p.rowsPrinted++
 	o := p.executor.request.Output
 	if !o.Table && !o.Records {
 		return p.printText(row.Output)
@@ -107,7 +107,7 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 }
 
 func (p *rowPrinter) printText(a *syncer.RowOutput) error {
-	if a == nil || p.shown {
+	if a == nil || p.wasStreamed {
 		return nil
 	}
 	screen := p.executor.call.Screen
@@ -148,19 +148,21 @@ func (p *rowPrinter) tableRow(ended *follow.Ended, row syncer.Outcome) itemtable
 		first, second = second, first
 	}
 	r.Seconds = &ended.Seconds
-	r.Line = itemtable.LastLine(tailOf(first), tailOf(second))
+	r.Line = itemtable.LastLine(readTail(first), readTail(second))
 	r.Line.Flaw = cmp.Or(ended.Incomplete, r.Line.Flaw)
 	return r
 }
 
-func tailOf(output *io.SectionReader) string {
+// readTail returns the last itemtable.TailBytes of output.
+func readTail(output *io.SectionReader) string {
 	tail := make([]byte, min(output.Size(), itemtable.TailBytes))
 	n, _ := output.ReadAt(tail, output.Size()-int64(len(tail))) // the run has read or written these bytes before
 	return string(tail[:n])
 }
 
-// end prints what is left.
-func (p *rowPrinter) end() (incomplete, err error) {
+// finish prints the table, if any, and flushes. incomplete is the error for a table with missing values. It does nothing if p is nil or
+// the run was interrupted.
+func (p *rowPrinter) finish() (incomplete, err error) {
 	if p == nil || p.wasInterrupted() {
 		return nil, nil
 	}
@@ -171,7 +173,7 @@ func (p *rowPrinter) end() (incomplete, err error) {
 	return incomplete, cmp.Or(err, p.out.Flush())
 }
 
-func (p *rowPrinter) wasInterrupted() bool { return p.printed < len(p.series.Files) }
+func (p *rowPrinter) wasInterrupted() bool { return p.rowsPrinted < len(p.series.Files) }
 
 // tableSum returns the checksum of all that was printed with -o, or "".
 func (p *rowPrinter) tableSum() task.Sum {

@@ -14,8 +14,8 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
-// fetchRetries is Collect for tasks that have succeeded in a retry. It does not wait for the job, in which another retry may hang. An item
-// whose output or results are gone runs again.
+// fetchRetries collects the output and results of tasks that succeeded after lanjobs retry. It does not wait for the job, where another
+// retry may hang. An item whose output or results are gone runs again.
 func (r *syncRunner) fetchRetries(ctx context.Context, job task.JobID, d *syncer.Delivery) error {
 	c := r.executor.call
 	spec, specErr := c.API.Read(ctx, apitype.GetJobSpec.At(job))
@@ -28,12 +28,12 @@ func (r *syncRunner) fetchRetries(ctx context.Context, job task.JobID, d *syncer
 	c.Report.Detail("lanjobs: fetching the results of retried tasks from job %s.", job)
 	gate := series.NewGate(d, spec, r.series)
 	if r.series.Rows != nil {
-		if err := r.fetchAnswers(ctx, job, spec, d, gate); err != nil {
+		if err := r.fetchRowOutput(ctx, job, spec, d, gate); err != nil {
 			return err
 		}
 	}
 	if spec.HasResults() {
-		results := r.resultsOf(job, spec, d, gate)
+		results := r.newResultFetcher(job, spec, d, gate)
 		err := results.Finish(ctx)
 		gate.NoteReports(results.Done)
 		if err != nil && ctx.Err() == nil && !errors.Is(err, transfer.ErrPostponed) { // the summary names the postponed files
@@ -43,14 +43,14 @@ func (r *syncRunner) fetchRetries(ctx context.Context, job task.JobID, d *syncer
 	return gate.EndShards(ctx, c, j, r.executor.embedded)
 }
 
-// fetchAnswers records the output of the awaited rows. A line that prints only what runs now gets that output too, unless this run has
-// followed the job and shown it.
-func (r *syncRunner) fetchAnswers(ctx context.Context, job task.JobID, spec *task.Spec, d *syncer.Delivery, gate *series.Gate) error {
+// fetchRowOutput caches the output of the retried rows. Without a rowPrinter it also prints that output, unless this run has already
+// followed the job.
+func (r *syncRunner) fetchRowOutput(ctx context.Context, job task.JobID, spec *task.Spec, d *syncer.Delivery, gate *series.Gate) error {
 	logs := await.InOrder(r.executor.call)
 	logs.Records = true
 	logs.Query.Stage = spec.Stages[0].Name
 	logs.Query.Shards = task.Map(d.AwaitedShards(), func(shard int) task.Range { return task.Range{First: shard, Last: shard} })
-	logs.Keep = r.keep(logs, gate)
+	logs.Keep = r.cacheOutputFunc(logs, gate)
 	if r.printer == nil && job != r.job {
 		shown := await.InOrder(r.executor.call)
 		shown.Query = logs.Query

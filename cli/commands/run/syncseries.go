@@ -18,8 +18,8 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// syncs reports whether the request works with --sync. A folder of videos does so without the flag.
-func (e *Executor) syncs(ctx context.Context) bool {
+// usesSync reports whether the request runs in sync mode: it has --sync, or converts a folder of videos, which implies the flag.
+func (e *Executor) usesSync(ctx context.Context) bool {
 	r := e.request
 	if r.Results.Sync {
 		return true
@@ -32,12 +32,12 @@ func (e *Executor) syncs(ctx context.Context) bool {
 	return err == nil && given.LibraryDir(e.call) != ""
 }
 
-// readSeries finds and checks the files of a request that syncs.
+// readSeries lists and validates the items of a request in sync mode.
 func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
 	if _, err := e.request.KeepFor(); err != nil {
 		return nil, err
 	}
-	read := e.fileSeries
+	read := e.jobFileSeries
 	if e.request.IsCommand() {
 		read = e.commandSeries
 	}
@@ -58,36 +58,38 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
 	return s, s.Check(e.call)
 }
 
+// commandSeries returns the series of a typed command.
 func (e *Executor) commandSeries(ctx context.Context) (*series.Series, error) {
 	job, err := typed.NewOutline(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	if err != nil {
 		return nil, err
 	}
-	e.listed = job.Listed
+	e.inputOrder = job.Listed
 	s := &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}
 	if job.Rows != nil {
-		s.Rows = e.rowsOf(job.Rows)
+		s.Rows = e.seriesRows(job.Rows)
 	}
 	return s, nil
 }
 
-// rowsOf adds to some rows which files have the list and the output of this command.
-func (e *Executor) rowsOf(line *typed.Rows) *series.Rows {
+// seriesRows adds to typedRows the identity of the list file and of the files that stdout and stderr are redirected to.
+func (e *Executor) seriesRows(typedRows *typed.Rows) *series.Rows {
 	c := e.call
-	rows := &series.Rows{Rows: line, Dir: e.request.Dir, Patterns: e.request.Files.Patterns, OutPipe: c.Screen.OutPipe}
+	rows := &series.Rows{Rows: typedRows, Dir: e.request.Dir, Patterns: e.request.Files.Patterns, OutPipe: c.Screen.OutPipe}
 	rows.Streams = e.streams()
-	if line.List != "" {
-		rows.ListFile, _ = c.Input.Stat(line.List) // the list was read before
+	if typedRows.List != "" {
+		rows.ListFile, _ = c.Input.Stat(typedRows.List) // the list was read before
 	}
 	return rows
 }
 
 func (e *Executor) streams() series.Streams {
 	c := e.call
-	return series.Streams{Stdout: fileOf(c.Screen.Stdout), Stderr: fileOf(c.Screen.Stderr)}
+	return series.Streams{Stdout: statStream(c.Screen.Stdout), Stderr: statStream(c.Screen.Stderr)}
 }
 
-func fileOf(stream io.Writer) fs.FileInfo {
+// statStream returns the FileInfo of a stream, or nil if the stream is not an open file.
+func statStream(stream io.Writer) fs.FileInfo {
 	file, isFile := stream.(*os.File)
 	if !isFile {
 		return nil
@@ -96,17 +98,18 @@ func fileOf(stream io.Writer) fs.FileInfo {
 	return info
 }
 
-func (e *Executor) fileSeries(ctx context.Context) (*series.Series, error) {
-	given, err := e.operands(ctx)
+// jobFileSeries returns the series of a job file or recipe.
+func (e *Executor) jobFileSeries(ctx context.Context) (*series.Series, error) {
+	given, err := e.readOperands(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if given.LibraryDir(e.call) != "" {
-		return e.librarySeries(given)
+		return e.videoFolderSeries(given)
 	}
 	s, file := &series.Series{}, &given.Files[0]
 	file.Adjust = func(o *jobfile.Options) { o.Survey = &s.Survey }
-	s.Outline, err = e.loadOne(ctx, given)
+	s.Outline, err = e.loadSingleJob(ctx, given)
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +128,8 @@ func (e *Executor) fileSeries(ctx context.Context) (*series.Series, error) {
 	return s, nil
 }
 
-// librarySeries is fileSeries for a folder of videos.
-func (e *Executor) librarySeries(given *loader.Operands) (*series.Series, error) {
+// videoFolderSeries returns the series for converting a folder of videos.
+func (e *Executor) videoFolderSeries(given *loader.Operands) (*series.Series, error) {
 	l, err := e.loader.ReadLibrary(given)
 	if err != nil {
 		return nil, err

@@ -11,28 +11,30 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
-// TryStoredLine returns the error that the next run of a schedule on this machine would get for its line. It prints and submits nothing.
-// Only a launcher reads its line anew, so any other schedule has no error. ErrKeepsAll stops no run.
-func TryStoredLine(ctx context.Context, c *command.Call, view *apitype.ScheduleView) error {
+// TryStoredCommandLine returns the error that the next run of a schedule on this machine would get from its command line. It prints and submits
+// nothing. Only a launcher parses its command line again, so other schedules return nil. ErrKeepsAll is only a warning: the run would
+// still work.
+func TryStoredCommandLine(ctx context.Context, c *command.Call, view *apitype.ScheduleView) error {
 	stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(view.Name))
 	if err != nil || !stored.IsLauncher() {
 		return err
 	}
 	arguments := origin.Of(stored).Arguments()
-	s, err := ReadStoredLine(ctx, asLauncher(c, view.Folder, arguments), stored, view)
+	s, err := ReadStoredCommandLine(ctx, asLauncher(c, view.Folder, arguments), stored, view)
 	if err != nil || s == nil {
 		return err
 	}
-	each, err := s.line.EachRun(s.machine.Name)
+	each, err := s.original.EachRun(s.machine.Name)
 	if err != nil {
 		return err
 	}
-	line := &scheduledLine{Executor: newExecutor(s.call, s.line, nil), self: s.machine}
-	_, err = line.executorOf(each).try(ctx)
+	builder := &scheduleBuilder{Executor: newExecutor(s.call, s.original, nil), self: s.machine}
+	_, err = builder.executorFor(each).validate(ctx)
 	return err
 }
 
-// asLauncher returns a silent call that reads a line as its launcher does: in the schedule's folder, and with nobody to ask.
+// asLauncher returns a copy of c that behaves like a launcher's call: it works in the schedule's folder, asks no questions, and discards
+// its output.
 func asLauncher(c *command.Call, folder string, arguments []string) *command.Call {
 	machine := *c.Machine
 	machine.Getenv = func(name string) string {

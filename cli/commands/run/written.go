@@ -13,17 +13,17 @@ import (
 	"lanjobs/task/system/fileop"
 )
 
-// This file takes care of what tasks without results have written. A node in this process ends with the command, so lanjobs get could
-// not fetch these files from it.
+// This file handles written files: what a task without declared results leaves in its private folder. An embedded node exits with the
+// command, so lanjobs get could not fetch them later.
 
 // rescuedDays is how long the copies of written files stay. It is the default retain of a job.
 const rescuedDays = 30
 
-// rescueDir returns the folder that has a folder for each job whose files a node in this process could not deliver.
+// rescueDir returns the folder where files that an embedded node could not deliver are saved, in a subfolder for each job.
 func rescueDir(c *command.Call) string { return c.Reach.DataDir() + "-results" }
 
-// handOverWritten says where the written files of a followed job are, if it has ended.
-func (e *Executor) handOverWritten(ctx context.Context, jobs []apitype.JobView) {
+// reportWrittenFiles tells the user where a finished job's written files are. With an embedded node, it first saves them to rescueDir.
+func (e *Executor) reportWrittenFiles(ctx context.Context, jobs []apitype.JobView) {
 	switch {
 	case len(jobs) == 0 || !jobs[0].State.Final():
 	case e.embedded:
@@ -33,7 +33,7 @@ func (e *Executor) handOverWritten(ctx context.Context, jobs []apitype.JobView) 
 	}
 }
 
-// rescueWritten copies the written files of a job beside the data folder.
+// rescueWritten copies a job's written files to rescueDir, and prints where they are.
 func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView) {
 	if j.Written == nil || j.Written.Files == 0 {
 		await.SayWritten(c, j)

@@ -18,28 +18,30 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// An absolute item is not sent, so its task works on the original. A result that is named after its path, as {} or {.}.flac is, never comes
-// back, and each run would change the original again. This file makes such items relative, or refuses them.
+// An item with an absolute path is not sent, so its task works on the original. A result named after that path, such as {} or {.}.flac, is
+// never fetched, and every run would modify the original again. This file makes such items relative, or rejects them.
 
-// needsRelativeItems reports whether the results of a line with --each can come back only if its items are relative.
+// needsRelativeItems reports whether the results of an --each request can be fetched only if its items are relative paths.
 func needsRelativeItems(req *request.Request) bool {
 	if req.List.Repeat != request.EachFile || req.Folder() != "" {
 		return false
 	}
 	syncsInPlace := req.Results.Sync && slices.Contains(req.Results.Optional, "{}")
-	return syncsInPlace || requiresResultAtItem(req)
+	return syncsInPlace || requiresResultAtItemPath(req)
 }
 
-// requiresResultAtItem reports whether the task of an absolute item would fail, because a required result would be absolute too.
-func requiresResultAtItem(req *request.Request) bool {
+// requiresResultAtItemPath reports whether a required result begins with the item's path. An absolute item would make that result absolute
+// too, and its task would fail.
+func requiresResultAtItemPath(req *request.Request) bool {
 	sample := &list{Items: []string{"/folder/file"}}
-	required, _ := (&filler{list: sample}).replace(req.Results.Required) // newFile reports what is wrong
-	f := &file{Results: required}
-	return jobfile.FindAbsoluteResult(f.stage(sample), required, sample.Items) != nil
+	required, _ := (&translator{list: sample}).replace(req.Results.Required) // newJobFile reports what is wrong
+	f := &jobFile{Results: required}
+	return jobfile.FindAbsoluteResult(f.partialStage(sample), required, sample.Items) != nil
 }
 
-// settleItems makes the values of --each relative, if the line needs that and all of them are below the current folder.
-func settleItems(c *command.Call, req *request.Request) *request.Request {
+// makeItemsRelative returns req with relative --each values, if needsRelativeItems holds and all values are below the current folder.
+// Otherwise it returns req unchanged.
+func makeItemsRelative(c *command.Call, req *request.Request) *request.Request {
 	if !slices.ContainsFunc(req.List.Sources, filepath.IsAbs) || !needsRelativeItems(req) {
 		return req
 	}
@@ -49,19 +51,20 @@ func settleItems(c *command.Call, req *request.Request) *request.Request {
 	}
 	c.Report.Note("lanjobs: note: a result cannot have an absolute path, so the files of --each are sent, and get relative paths. " +
 		"If the command reads a file beside them, send it too, as in: --files '{.}.xmp'")
-	settled := *req
-	settled.List.Sources = relative
-	return &settled
+	changed := *req
+	changed.List.Sources = relative
+	return &changed
 }
 
-// relativeTo returns a path or pattern without its start, if that leads to a folder, perhaps through links. Otherwise it returns all of it.
+// relativeTo strips from an absolute path or pattern the prefix that resolves to dir, following symlinks. It returns word unchanged if
+// there is no such prefix.
 func relativeTo(dir, word string) string {
 	wanted, err := os.Stat(dir)
 	if err != nil || !filepath.IsAbs(word) {
 		return word
 	}
 	slashed := filepath.ToSlash(word)
-	for _, start := range startsOf(slashed) {
+	for _, start := range dirPrefixes(slashed) {
 		info, err := os.Stat(start)
 		if err != nil && !glob.HasWildcard(start) { // it may have escapes
 			info, err = os.Stat(glob.Dir(start))
@@ -79,8 +82,8 @@ func relativeTo(dir, word string) string {
 	return word
 }
 
-// startsOf returns the beginnings of a path that end in a slash, the longest first.
-func startsOf(path string) (starts []string) {
+// dirPrefixes returns the prefixes of path that end in a slash, longest first.
+func dirPrefixes(path string) (starts []string) {
 	for i := len(path) - 1; i >= 0; i-- {
 		if path[i] == '/' {
 			starts = append(starts, path[:i+1])
@@ -89,31 +92,32 @@ func startsOf(path string) (starts []string) {
 	return starts
 }
 
-// checkItemsAreRelative refuses the values of --each that settleItems has had to leave absolute. If the line can succeed with
-// them, it only warns.
+// checkItemsAreRelative rejects the --each values that makeItemsRelative had to leave absolute. It only warns if the job can still
+// succeed.
 func checkItemsAreRelative(c *command.Call, req *request.Request) error {
 	if !slices.ContainsFunc(req.List.Sources, filepath.IsAbs) || !needsRelativeItems(req) {
 		return nil
 	}
 	outside := slices.IndexFunc(req.List.Sources, func(word string) bool { return filepath.IsAbs(relativeTo(req.Dir, word)) })
-	if !requiresResultAtItem(req) {
+	if !requiresResultAtItemPath(req) {
 		c.Report.Warn("lanjobs: warning: --each %s starts outside the current folder, so the tasks change the originals, and the next run takes that for an edit. "+
 			"To change each file once, run the command in a folder that contains them all.", names.Quote(req.List.Sources[outside]))
 		return nil
 	}
 	detail := fmt.Sprintf("--each %s starts outside the current folder, so its files cannot be sent, and no result that is named after their paths can come back. "+
 		"Nothing was submitted.", names.Quote(req.List.Sources[outside]))
-	hint := stepToFolder(c, req).String()
+	hint := commonFolderHint(c, req).String()
 	if hint == "" {
 		hint = "Run the command in a folder that contains all these files."
 	}
 	return &exit.Error{Code: exit.BadUsage, Detail: detail, Hint: hint}
 }
 
-// stepToFolder returns the line that runs in the deepest folder with all values of --each, or no step if none can be given.
-func stepToFolder(c *command.Call, req *request.Request) report.Step {
+// commonFolderHint suggests running the command in the deepest folder that contains all --each values. The hint is empty if there is no
+// such command to suggest.
+func commonFolderHint(c *command.Call, req *request.Request) report.Step {
 	words := task.Map(req.List.Sources, filepath.ToSlash)
-	starts := startsOf(words[0])
+	starts := dirPrefixes(words[0])
 	common := slices.IndexFunc(starts, func(start string) bool {
 		return isFolder(start) && !slices.ContainsFunc(words, func(word string) bool { return !strings.HasPrefix(word, start) })
 	})
@@ -131,9 +135,10 @@ func stepToFolder(c *command.Call, req *request.Request) report.Step {
 	return step
 }
 
-// checkAbsoluteResults refuses the lines or rows that name files of this machine, if their required results would be absolute.
-func (f *file) checkAbsoluteResults(l *list) error {
-	result := jobfile.FindResultAtOriginal(os.DirFS, f.stage(l), f.Results, l.Items)
+// checkAbsoluteResults rejects a list whose lines or rows name local files by absolute path, if that would make a required result
+// absolute.
+func (f *jobFile) checkAbsoluteResults(l *list) error {
+	result := jobfile.FindResultAtOriginal(os.DirFS, f.partialStage(l), f.Results, l.Items)
 	if result == nil {
 		return nil
 	}

@@ -10,9 +10,9 @@ import (
 	"lanjobs/task/spec/jobfile"
 )
 
-// addCompared treats the files of --here --files as if the command named them. To find the same files that --files would send, it loads
-// a job that sends them. That also gives load.Survey the files of each row.
-func (r *Rows) addCompared(c *command.Call, req *request.Request, sending file, load jobfile.Options) error {
+// addCompared adds the files of --sync --here --files to r.Names, so that they are checked for changes without being sent. To get exactly
+// the files that --files would send, it loads a job that does send them. That also fills load.Survey with each row's files.
+func (r *Rows) addCompared(c *command.Call, req *request.Request, sending jobFile, load jobfile.Options) error {
 	sending.Files = req.Files.Compared
 	sending.Workdir = ""
 	sending.MissingWorkdir = ""
@@ -20,7 +20,7 @@ func (r *Rows) addCompared(c *command.Call, req *request.Request, sending file, 
 	if err != nil {
 		return err
 	}
-	sayLeftOut(c, "", job.LeftOut, job.NamesIn)
+	reportLeftOut(c, "", job.LeftOut, job.NamesIn)
 	isCovered := func(name string) bool {
 		return slices.ContainsFunc(req.Files.Compared, func(pattern string) bool { return filepath.Clean(pattern) == filepath.Clean(name) })
 	}

@@ -1,18 +1,21 @@
-// Package typed turns the command line of "lanjobs run -- COMMAND" into a job. Package run submits and follows it.
+// Package typed builds the job for a typed command: "lanjobs run -- COMMAND". Package run submits and follows that job.
 //
-// The rule: do what the line says, say aloud what was chosen for the person, and refuse what is unclear. A guess may print a hint, and
+// The rule: do what the user typed, print what was chosen for them, and reject what is ambiguous. A heuristic may print a hint, but
 // never changes a result.
 //
-//	list.go      each list flag becomes one list. absolute.go makes its files relative if their results need that
-//	look.go      what is there: the files that the command names, the machines, and which of them have the folder. ask.go asks them
-//	synced.go    whether the machines that a line with --sync names have the files that its record compares
-//	jobfile.go   a pure function of the request and these two writes a job file, with placeholders.go and place.go
-//	ownfolder.go keeps the job in the caller's folder, and refuses it if no machine shares that
-//	job.go       package jobfile loads it like any other
-//	advise.go    prints the guesses of cli/guess/cmdline about the line
+//	list.go        reads the items of --each, --lines or --csv; absolute.go makes their paths relative if the results need that
+//	look.go        inspects the environment: the files that the command names, the machines, and which of them share the folder
+//	probe.go       probes paths on other machines
+//	synced.go      checks that the machines which a --sync command selects have the same files as this machine
+//	jobfile.go     generates a job file from the request, its list and the environment, with placeholders.go and place.go
+//	ownfolder.go   restricts the job to the machines that share the caller's folder, and rejects it if there are none
+//	job.go         loads the generated job file like any other; outline.go does so for --sync
+//	advise.go      prints the heuristic warnings of cli/guess/cmdline
+//
+// "Home" is the machine on which the command was typed.
 //
 // # When something fails
 //
-//	the list or the job file is wrong             a usage error; nothing is submitted
-//	a machine does not say what folder it has     the person is told. It gets tasks only if it has the path on a network file system
+//	the list or the job file is invalid   a usage error; nothing is submitted
+//	a machine does not answer a probe     the user is told. The machine gets tasks only if it has the path on a network file system
 package typed

@@ -16,37 +16,38 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// shownCommands is how many commands --dry-run prints.
-const shownCommands = 10
+// maxCommandsShown is how many commands --dry-run prints.
+const maxCommandsShown = 10
 
 // Describe returns the text of --dry-run: comments on where the job would run and what would travel, and then its first commands.
 func (j *Job) Describe() string {
 	spec := j.Spec
 	st := &spec.Stages[len(spec.Stages)-1]
-	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, howOften(j.request, st))}
-	for _, where := range places(j.folderRule, j.surroundings, st) {
+	lines := []string{fmt.Sprintf("# %s would run %s. Nothing was submitted.", spec.Name, describeRepeat(j.request, st))}
+	for _, where := range describePlacement(j.folderRule, j.surroundings, st) {
 		lines = append(lines, "# "+where)
 	}
-	lines = append(lines, "# sent: "+sent(spec, st))
+	lines = append(lines, "# sent: "+describeSentFiles(spec, st))
 	if len(st.Results) > 0 {
-		lines = append(lines, "# fetched: "+inLine.Replace(strings.Join(st.Results, " ")))
+		lines = append(lines, "# fetched: "+toPlaceholders.Replace(strings.Join(st.Results, " ")))
 	}
 	if len(st.Reports) > 0 {
-		lines = append(lines, "# reports, fetched after a failure too: "+inLine.Replace(strings.Join(st.Reports, " ")))
+		lines = append(lines, "# reports, fetched after a failure too: "+toPlaceholders.Replace(strings.Join(st.Reports, " ")))
 	}
 	if st.Setup != "" {
 		lines = append(lines, "# first, once on each machine: "+strconv.Quote(st.Setup))
 	}
-	for shard := range min(max(st.Shards, 1), shownCommands) {
-		lines = append(lines, commandOf(st, shard))
+	for shard := range min(max(st.Shards, 1), maxCommandsShown) {
+		lines = append(lines, shellCommandFor(st, shard))
 	}
-	if more := st.Shards - shownCommands; more > 0 {
+	if more := st.Shards - maxCommandsShown; more > 0 {
 		lines = append(lines, fmt.Sprintf("# and %d more", more))
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
 
-func howOften(req *request.Request, st *task.StageSpec) string {
+// describeRepeat returns the phrase that follows "would run", such as "once" or "12 times".
+func describeRepeat(req *request.Request, st *task.StageSpec) string {
 	switch {
 	case req.List.Repeat == request.EachBlock:
 		return "for each block of standard input"
@@ -60,19 +61,19 @@ func howOften(req *request.Request, st *task.StageSpec) string {
 	return fmt.Sprintf("%d times", st.Shards)
 }
 
-// places says in which folder each machine would work.
-func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string) {
-	folder := task.ShowFile(folderOf(st))
+// describePlacement returns one line for each group of machines, saying in which folder they would run the job, or why they would not.
+func describePlacement(rule folderRule, env *environment, st *task.StageSpec) (out []string) {
+	folder := task.ShowFile(workdirPath(st))
 	if st.Workdir == "" {
 		folder = "a private folder"
 	}
 	switch {
-	case !s.inCluster():
+	case !env.inCluster():
 		return []string{"on this machine: in " + folder}
-	case len(s.machines) == 0:
+	case len(env.machines) == 0:
 		return []string{"no machine may run it now"}
 	case st.Workdir == "":
-		return []string{"on " + roster.AndList(task.Map(s.machines, func(m machine) string { return m.name })) + ": in " + folder}
+		return []string{"on " + roster.AndList(task.Map(env.machines, func(m machine) string { return m.name })) + ": in " + folder}
 	}
 	missing := "no work, for lack of " + folder
 	switch st.MissingWorkdir {
@@ -81,9 +82,9 @@ func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string)
 	case "":
 		missing = "it fails, for lack of " + folder
 	}
-	ways := map[folderKind]string{sameFolder: "in " + folder, ownFolder: "in another " + folder, noFolder: missing, unknownFolder: "in " + folder + ", if that exists"}
-	for _, kind := range []folderKind{sameFolder, ownFolder, noFolder, unknownFolder} {
-		who, way := s.named(kind), ways[kind]
+	ways := map[folderKind]string{sharedFolder: "in " + folder, separateFolder: "in another " + folder, noFolder: missing, unknownFolder: "in " + folder + ", if that exists"}
+	for _, kind := range []folderKind{sharedFolder, separateFolder, noFolder, unknownFolder} {
+		who, way := env.machinesWith(kind), ways[kind]
 		switch {
 		case len(who) == 0:
 			continue
@@ -91,9 +92,9 @@ func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string)
 			way = "in " + folder + ", if that is on a network file system"
 		case rule.applies && kind == unknownFolder:
 			way = "no work, because it is not known whether this folder is shared there"
-		case rule.applies && kind != sameFolder:
+		case rule.applies && kind != sharedFolder:
 			way = "no work, because this folder is not shared there"
-		case kind != sameFolder && kind != noFolder && listed.Compares(st):
+		case kind != sharedFolder && kind != noFolder && listed.Compares(st):
 			if st.SameFiles == nil || len(st.SameFiles.Paths) > 0 {
 				way += ", if the files that the command names are the same"
 			}
@@ -106,7 +107,8 @@ func places(rule folderRule, s *surroundings, st *task.StageSpec) (out []string)
 	return out
 }
 
-func sent(spec *task.Spec, st *task.StageSpec) string {
+// describeSentFiles lists the files that would be sent, with their sizes.
+func describeSentFiles(spec *task.Spec, st *task.StageSpec) string {
 	var parts []string
 	if files := task.OnlyFiles(slices.Concat(spec.Files, st.Files)); len(files) > 0 {
 		size := task.TotalSize(files)
@@ -133,8 +135,8 @@ func sent(spec *task.Spec, st *task.StageSpec) string {
 	return strings.Join(parts, "; ")
 }
 
-// commandOf returns the command of a shard as a line for sh. The variables of a machine, and those of --set, stay as they are written.
-func commandOf(st *task.StageSpec, shard int) string {
+// shellCommandFor returns a shard's command, quoted for sh. Variables that come from the machine or from --set are not expanded.
+func shellCommandFor(st *task.StageSpec, shard int) string {
 	vars := []task.KV{{Name: "LANJOBS_SHARD", Value: strconv.Itoa(shard)}, {Name: "HOME", Value: "~"}}
 	c := &shell.Command{Words: st.Command, IsFile: st.ItemsTravel}
 	switch {
@@ -144,7 +146,7 @@ func commandOf(st *task.StageSpec, shard int) string {
 	default:
 		vars = append(vars, st.ItemVars(st.Items[shard], "/")...)
 		c.IsFile = func() bool {
-			_, err := os.Lstat(listed.Path(folderOf(st), st.Items[shard]))
+			_, err := os.Lstat(listed.Path(workdirPath(st), st.Items[shard]))
 			return st.ItemsTravel() || err == nil
 		}
 	}

@@ -12,16 +12,17 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// checkShares refuses a value of --each that begins with a share of Windows. A folder without a final slash among several values is only left out.
-func checkShares(c *command.Call, req *request.Request) error {
+// rejectUNCPatterns rejects an --each value that is a Windows UNC path (\\host\share\…). It ignores a folder that findFiles will skip
+// anyway.
+func rejectUNCPatterns(c *command.Call, req *request.Request) error {
 	for _, word := range req.List.Sources {
-		share, rest := cutShare(word)
+		share, rest := splitUNC(word)
 		if c.Machine.GOOS != "windows" || share == "" {
 			continue
 		}
 		isLeftOut := len(req.List.Sources) > 1 && isFolder(word) && !glob.TakesFolders(word)
 		if !isLeftOut {
-			return refuseShare(c, req, share, rest)
+			return errUNCPattern(c, req, share, rest)
 		}
 	}
 	return nil
@@ -32,8 +33,8 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// cutShare splits //nas/media/in/* into \\nas\media and in/*. It returns "" for any other kind of path.
-func cutShare(pattern string) (share, rest string) {
+// splitUNC splits //nas/media/in/* into \\nas\media and in/*. It returns "" for any other kind of path.
+func splitUNC(pattern string) (share, rest string) {
 	below, isOnNetwork := strings.CutPrefix(pattern, "//")
 	host, below, _ := strings.Cut(below, "/")
 	name, rest, _ := strings.Cut(below, "/")
@@ -44,7 +45,7 @@ func cutShare(pattern string) (share, rest string) {
 	return `\\` + host + `\` + name, rest
 }
 
-func refuseShare(c *command.Call, req *request.Request, share, rest string) error {
+func errUNCPattern(c *command.Call, req *request.Request, share, rest string) error {
 	what := "a pattern of --each cannot begin with a share. It must start in the folder in which the command runs."
 	if !req.InCurrentFolder() || req.Place.Here || len(req.List.Sources) > 1 {
 		return c.Usage("%s\n%sChange to %s, and name the files from there.", what, exit.Indent, share)

@@ -17,56 +17,58 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// Finder looks for the results of items in a folder. It reads each subfolder once, however many items have results there.
+// Finder finds the existing result files of a list's items in a folder. It caches directory listings, so that many items can share one
+// read.
 type Finder struct {
-	// ItemAsSpelled is for a caller that tracks renamed items itself. Only the rest of a result's name may then have another spelling of ü.
+	// ItemAsSpelled requires the part of a result's name that comes from the item to have the item's own Unicode normalization (NFC or NFD).
+	// It is for callers that track renamed items themselves.
 	ItemAsSpelled bool
-	// HasMade, if set, reports whether the file at a path is known to come from an item rather than from a rival whose name fits better.
+	// HasMade is optional. It reports whether the file at path is known to come from item, although rival's name matches it better.
 	HasMade func(item, rival, path string) bool
 
-	dir       string
-	stage     *task.StageSpec
-	patterns  []string // from resultsOfOneItem
-	items     []string
-	pathOf    func(item string) string
-	listed    map[string][]listedName
-	outranked map[string]bool  // the items for which Find has left out the results of others
-	fits      map[string]claim // see bestFits; nil until it is needed
-	spelled   map[string]bool  // the results that some item spells as they are stored; nil until it is needed
+	dir                string
+	stage              *task.StageSpec
+	patterns           []string // from perItemPatterns
+	items              []string
+	pathOf             func(item string) string
+	dirCache           map[string][]dirEntry // by subfolder, sorted by key
+	outranked          map[string]bool       // the items that have lost a matching file to a better-matching item
+	bestMatchCache     map[string]itemMatch  // nil until bestMatches is called
+	exactSpellingCache map[string]bool       // nil until exactlySpelledResults is called
 }
 
-// claim is an item with its fitOf a result.
-type claim struct {
-	item string
-	fit  int
+// itemMatch is an item whose pattern matches a result, with its matchScore.
+type itemMatch struct {
+	item  string
+	score int
 }
 
-// listedName is an entry of a folder. Its key is the decomposed name, which is the same for both spellings of ü.
-type listedName struct{ key, name string }
+// dirEntry is a name in a folder. key is its NFD form, which is the same for all Unicode normalizations of the name.
+type dirEntry struct{ key, name string }
 
-// NewFinder returns a Finder for the patterns that ResultsOfItem has returned, and for all items of a list. pathOf returns where an item
-// is, if it is a file.
+// NewFinder returns a Finder for patterns from ResultsOfItem. items is the whole list, and pathOf returns the path of an item that is a
+// file.
 func NewFinder(dir string, st *task.StageSpec, patterns, items []string, pathOf func(item string) string) *Finder {
-	return &Finder{dir: dir, stage: st, patterns: patterns, items: items, pathOf: pathOf, listed: map[string][]listedName{}, outranked: map[string]bool{}}
+	return &Finder{dir: dir, stage: st, patterns: patterns, items: items, pathOf: pathOf, dirCache: map[string][]dirEntry{}, outranked: map[string]bool{}}
 }
 
-// Find returns the files that each pattern matches for an item, and the names of the missing results that have no wildcard. A folder
-// among the results stands for its files.
+// Find returns the files that each pattern matches for item, and the wildcard-free results that are missing. A result that is a folder
+// yields the files in it.
 func (f *Finder) Find(item string) (found [][]string, missing []string) {
 	for _, pattern := range f.patterns {
 		var names []string
 		alternatives := glob.Alternatives(pattern)
-		for _, one := range alternatives {
-			own := patternFor(f.stage, one, item)
-			matched := f.ownFiles(own, one, item)
-			kept := f.withoutResultsOfOthers(matched, own, one, item)
+		for _, alternative := range alternatives {
+			filled := fillPattern(f.stage, alternative, item)
+			matched := f.filesOfItem(filled, alternative, item)
+			kept := f.withoutResultsOfOthers(matched, filled, alternative, item)
 			if len(kept) < len(matched) {
 				f.outranked[item] = true
 			}
 			names = append(names, kept...)
-			name, whole := fixedStart(own)
+			name, whole := literalPrefix(filled)
 			isMissing := whole && len(names) == 0 && len(alternatives) == 1
-			if isMissing && f.folderAt(own) == "" {
+			if isMissing && f.folderAt(filled) == "" {
 				missing = append(missing, name)
 			}
 		}
@@ -78,8 +80,8 @@ func (f *Finder) Find(item string) (found [][]string, missing []string) {
 // Folders returns the results of an item that exist as folders.
 func (f *Finder) Folders(item string) (folders []string) {
 	for _, pattern := range f.patterns {
-		for _, one := range glob.Alternatives(pattern) {
-			if dir := f.folderAt(patternFor(f.stage, one, item)); dir != "" {
+		for _, alternative := range glob.Alternatives(pattern) {
+			if dir := f.folderAt(fillPattern(f.stage, alternative, item)); dir != "" {
 				folders = append(folders, dir)
 			}
 		}
@@ -87,15 +89,15 @@ func (f *Finder) Folders(item string) (folders []string) {
 	return folders
 }
 
-// HasPartialFolder reports whether one of the Folders of an item may lack a file. found is what Find has returned.
+// HasPartialFolder reports whether a result folder of item may have been delivered only in part. found comes from Find.
 func (f *Finder) HasPartialFolder(history *transfer.History, item string, found [][]string) bool {
 	mayBePartial := func(dir string) bool { return !history.HasWholeFolder(f.dir, dir, slices.Concat(found...)) }
 	return slices.ContainsFunc(f.Folders(item), mayBePartial)
 }
 
-// folderAt returns the folder that a pattern names without wildcards, or "".
+// folderAt returns the name of the existing folder that a wildcard-free pattern names, or "".
 func (f *Finder) folderAt(pattern string) string {
-	name, whole := fixedStart(pattern)
+	name, whole := literalPrefix(pattern)
 	if !whole || name == "." {
 		return ""
 	}
@@ -106,119 +108,122 @@ func (f *Finder) folderAt(pattern string) string {
 	return name
 }
 
-// withoutResultsOfOthers leaves out the files that fit another item better. With {.}-*, scan-2-1.png is a result of scan-2.pdf, although it
-// also matches the pattern of scan.pdf. own is the patternFor an item.
-func (f *Finder) withoutResultsOfOthers(names []string, own, pattern, item string) []string {
-	fit := fitOf(own, pattern)
-	if fit == exactFit {
+// withoutResultsOfOthers drops the names that match another item better. With {.}-*, scan-2-1.png belongs to scan-2.pdf, although it also
+// matches the pattern of scan.pdf. filled is pattern with item filled in.
+func (f *Finder) withoutResultsOfOthers(names []string, filled, pattern, item string) []string {
+	score := matchScore(filled, pattern)
+	if score == exactScore {
 		return names
 	}
 	return slices.DeleteFunc(names, func(name string) bool {
-		best, isClaimed := f.bestFits()[name]
-		if !isClaimed || best.fit <= fit {
+		best, isClaimed := f.bestMatches()[name]
+		if !isClaimed || best.score <= score {
 			return false
 		}
 		return f.HasMade == nil || !f.HasMade(item, best.item, filepath.Join(f.dir, name))
 	})
 }
 
-// exactFit is the fit of a name without wildcards.
-const exactFit = math.MaxInt
+// exactScore is the matchScore of a pattern without wildcards.
+const exactScore = math.MaxInt
 
-// fitOf returns how many characters of the names that own matches come from its item. own is the patternFor that item.
-func fitOf(own, pattern string) int {
-	if _, whole := fixedStart(own); whole {
-		return exactFit
+// matchScore returns how many characters the item contributes to filled, which is pattern with that item filled in. The higher the score,
+// the more specific the match.
+func matchScore(filled, pattern string) int {
+	if _, whole := literalPrefix(filled); whole {
+		return exactScore
 	}
 	bare, _ := task.ExpandVars(pattern, 4*task.MaxFileName, func(string) (string, bool) { return "", true })
 	length := func(text string) int {
 		return utf8.RuneCountInString(norm.NFC.String(strings.ReplaceAll(text, `\`, "")))
 	}
-	return length(own) - length(bare)
+	return length(filled) - length(bare)
 }
 
-// bestFits returns for each result the item with the highest fitOf those that match it. It leaves out the items that may themselves be results of
-// others, or a.small.txt would take a.small.log from a.txt.
-func (f *Finder) bestFits() map[string]claim {
-	if f.fits != nil {
-		return f.fits
+// bestMatches maps each result file to the matching item with the highest matchScore. It ignores items that may themselves be results, or
+// a.small.txt would take a.small.log from a.txt.
+func (f *Finder) bestMatches() map[string]itemMatch {
+	if f.bestMatchCache != nil {
+		return f.bestMatchCache
 	}
 	type match struct {
 		source, name string
-		claim
+		itemMatch
 	}
 	var matches []match
 	isResult := map[string]bool{}
 	for _, pattern := range f.patterns {
-		for _, one := range glob.Alternatives(pattern) {
+		for _, alternative := range glob.Alternatives(pattern) {
 			for _, item := range f.items {
-				own, source := patternFor(f.stage, one, item), f.pathOf(item)
-				fit := fitOf(own, one)
-				for _, name := range f.ownFiles(own, one, item) {
+				filled, source := fillPattern(f.stage, alternative, item), f.pathOf(item)
+				score := matchScore(filled, alternative)
+				for _, name := range f.filesOfItem(filled, alternative, item) {
 					result := filepath.Join(f.dir, name)
 					isResult[result] = isResult[result] || result != source
-					matches = append(matches, match{source, name, claim{item, fit}})
+					matches = append(matches, match{source, name, itemMatch{item, score}})
 				}
 			}
 		}
 	}
-	f.fits = map[string]claim{}
+	f.bestMatchCache = map[string]itemMatch{}
 	for _, m := range matches {
-		best, isClaimed := f.fits[m.name]
-		isBetter := !isClaimed || m.fit > best.fit // a fit may be negative, where ./ has gone from the pattern
+		best, isClaimed := f.bestMatchCache[m.name]
+		isBetter := !isClaimed || m.score > best.score // a score is negative if path.Clean has removed ./ from the pattern
 		if isBetter && !isResult[m.source] {
-			f.fits[m.name] = m.claim
+			f.bestMatchCache[m.name] = m.itemMatch
 		}
 	}
-	return f.fits
+	return f.bestMatchCache
 }
 
-// ownFiles returns what own matches, which is the patternFor an item. Two items may differ only in their spelling of ü, and neither gets the
-// other's results.
-func (f *Finder) ownFiles(own, pattern, item string) []string {
-	return slices.DeleteFunc(f.files(own), func(name string) bool {
-		if !share.HasSpellings(own+name) || spells(own, name) {
+// filesOfItem returns the files that match filled, which is pattern with item filled in. Two items may differ only in Unicode
+// normalization, and then neither gets the other's results.
+func (f *Finder) filesOfItem(filled, pattern, item string) []string {
+	return slices.DeleteFunc(f.matchingFiles(filled), func(name string) bool {
+		if !share.HasSpellings(filled+name) || matchesAsSpelled(filled, name) {
 			return false
 		}
-		return f.ItemAsSpelled && f.respells(name, pattern, item) || f.spelledResults()[name]
+		return f.ItemAsSpelled && f.spellsItemDifferently(name, pattern, item) || f.exactlySpelledResults()[name]
 	})
 }
 
-// respells reports whether a name has a part of an item, which a pattern inserts, in another spelling.
-func (f *Finder) respells(name, pattern, item string) bool {
+// spellsItemDifferently reports whether name contains the item's part of pattern in another Unicode normalization than the item has.
+func (f *Finder) spellsItemDifferently(name, pattern, item string) bool {
 	inserted := task.VarsIn(pattern)
 	return slices.ContainsFunc(f.stage.ItemVars(item, "/"), func(part task.KV) bool {
 		return slices.Contains(inserted, part.Name) && share.HasSpellings(part.Value) && !strings.Contains(name, path.Clean(part.Value))
 	})
 }
 
-func spells(pattern, name string) bool {
-	folder, whole := fixedStart(pattern)
+// matchesAsSpelled reports whether pattern matches name without any Unicode normalization.
+func matchesAsSpelled(pattern, name string) bool {
+	folder, whole := literalPrefix(pattern)
 	isInFolder := whole && strings.HasPrefix(name, folder+"/")
 	return name == pattern || isInFolder || glob.MatchAsSpelled(pattern, name)
 }
 
-func (f *Finder) spelledResults() map[string]bool {
-	if f.spelled != nil {
-		return f.spelled
+// exactlySpelledResults returns the set of result files that some item's pattern matches without Unicode normalization.
+func (f *Finder) exactlySpelledResults() map[string]bool {
+	if f.exactSpellingCache != nil {
+		return f.exactSpellingCache
 	}
-	f.spelled = map[string]bool{}
+	f.exactSpellingCache = map[string]bool{}
 	for _, pattern := range f.patterns {
-		for _, one := range glob.Alternatives(pattern) {
+		for _, alternative := range glob.Alternatives(pattern) {
 			for _, item := range f.items {
-				own := patternFor(f.stage, one, item)
-				for _, name := range f.files(own) {
-					f.spelled[name] = f.spelled[name] || spells(own, name)
+				filled := fillPattern(f.stage, alternative, item)
+				for _, name := range f.matchingFiles(filled) {
+					f.exactSpellingCache[name] = f.exactSpellingCache[name] || matchesAsSpelled(filled, name)
 				}
 			}
 		}
 	}
-	return f.spelled
+	return f.exactSpellingCache
 }
 
-// files returns what a pattern matches. What cannot be read counts as missing.
-func (f *Finder) files(pattern string) (names []string) {
-	start, whole := fixedStart(pattern)
+// matchingFiles returns the regular files that pattern matches. Unreadable files count as missing.
+func (f *Finder) matchingFiles(pattern string) (names []string) {
+	start, whole := literalPrefix(pattern)
 	dir, prefix := path.Split(start)
 	switch {
 	case f.folderAt(pattern) != "":
@@ -240,26 +245,27 @@ func (f *Finder) files(pattern string) (names []string) {
 	})
 }
 
-// startingWith returns the paths in a subfolder whose names begin with a prefix, in any spelling. dir is empty, or ends with a slash.
+// startingWith returns the paths in the subfolder dir whose names begin with prefix, in any Unicode normalization. dir is empty or ends
+// with a slash.
 func (f *Finder) startingWith(dir, prefix string) (names []string) {
 	dir = share.Spelling(f.dir, dir)
-	list, known := f.listed[dir]
+	list, known := f.dirCache[dir]
 	if !known {
 		entries, _ := os.ReadDir(filepath.Join(f.dir, dir))
-		list = task.Map(entries, func(e os.DirEntry) listedName { return listedName{norm.NFD.String(e.Name()), e.Name()} })
-		slices.SortStableFunc(list, func(a, b listedName) int { return strings.Compare(a.key, b.key) })
-		f.listed[dir] = list
+		list = task.Map(entries, func(e os.DirEntry) dirEntry { return dirEntry{norm.NFD.String(e.Name()), e.Name()} })
+		slices.SortStableFunc(list, func(a, b dirEntry) int { return strings.Compare(a.key, b.key) })
+		f.dirCache[dir] = list
 	}
 	prefix = norm.NFD.String(prefix)
-	i, _ := slices.BinarySearchFunc(list, prefix, func(e listedName, key string) int { return strings.Compare(e.key, key) })
+	i, _ := slices.BinarySearchFunc(list, prefix, func(e dirEntry, key string) int { return strings.Compare(e.key, key) })
 	for ; i < len(list) && strings.HasPrefix(list[i].key, prefix); i++ {
 		names = append(names, dir+list[i].name)
 	}
 	return names
 }
 
-// fixedStart returns the text before the first wildcard of a pattern, and whether that is all of it.
-func fixedStart(pattern string) (start string, whole bool) {
+// literalPrefix returns the unescaped text before a pattern's first wildcard. whole is true if there is no wildcard.
+func literalPrefix(pattern string) (start string, whole bool) {
 	var fixed []byte
 	for i := 0; i < len(pattern); i++ {
 		if strings.IndexByte("*?[", pattern[i]) >= 0 {

@@ -19,8 +19,8 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// file is the job file of a typed command.
-type file struct {
+// jobFile is the job file that is generated for a typed command.
+type jobFile struct {
 	Name            string                   `json:"name"`
 	Command         []string                 `json:"command"`
 	Stdin           string                   `json:"stdin,omitempty"`
@@ -45,12 +45,12 @@ type file struct {
 	OnStop          task.OnStop              `json:"on_stop,omitempty"`
 
 	folderRule   folderRule
-	warnings     []string // about the placeholders of the line
-	namesHeading bool     // one of them names a column by its heading
+	warnings     []string // about the command's placeholders
+	namesHeading bool     // a placeholder names a column by its heading
 }
 
-// warn prints the warnings, also with --quiet: a task that gets the wrong cell may still succeed.
-func (f *file) warn(c *command.Call, l *list) {
+// printWarnings prints the placeholder warnings, even with --quiet: a task that gets the wrong cell may still succeed.
+func (f *jobFile) printWarnings(c *command.Call, l *list) {
 	for _, warning := range f.warnings {
 		c.Report.Warn("lanjobs: %s: %s", l.name, warning)
 	}
@@ -86,10 +86,10 @@ type retry struct {
 	Attempts int `json:"attempts"`
 }
 
-// newFile returns the job file of a line, and notes about what was chosen for the person. It is pure.
-func newFile(req *request.Request, l *list, s *surroundings) (*file, []string, error) {
+// newJobFile generates the job file for a request, and returns notes for the user. It prints nothing, and contacts no machine.
+func newJobFile(req *request.Request, l *list, env *environment) (*jobFile, []string, error) {
 	program := filepath.Base(req.Command[0])
-	f := &file{
+	f := &jobFile{
 		Name:        cmp.Or(req.Name, names.Clean(strings.TrimSuffix(program, filepath.Ext(program)))),
 		Setup:       req.Needs.Setup,
 		SetupFiles:  req.Needs.SetupFiles,
@@ -111,24 +111,25 @@ func newFile(req *request.Request, l *list, s *surroundings) (*file, []string, e
 	if req.List.Repeat.HasBlocks() {
 		f.Stdin, f.Shards.Lines = "item", request.Stdin
 	}
-	notes, err := f.fill(req, l)
+	notes, err := f.translatePlaceholders(req, l)
 	if err != nil {
 		return nil, nil, err
 	}
 	if err := f.checkAbsoluteResults(l); err != nil {
 		return nil, nil, err
 	}
-	f.place(req, l, s)
+	f.setPlacement(req, l, env)
 	if req.List.Repeat.HasList() && l.patterns == nil { // the name of a file stays one word without quotes
 		f.Command = shell.QuoteItems(f.Command)
 	}
 	if req.StandsIn() {
-		f.standIn(req)
+		f.makeLiteral(req)
 	}
 	return f, notes, nil
 }
 
-// maxPatterns is how many patterns of --each a job file lists. More come from a shell, and are treated like a list from a pipe.
+// maxPatterns limits the --each patterns in a job file. A longer list must have been expanded by a shell, and is treated like a list from
+// a pipe.
 const maxPatterns = 100
 
 func shardsOf(req *request.Request, l *list) shards {
@@ -150,31 +151,32 @@ func shardsOf(req *request.Request, l *list) shards {
 	return s
 }
 
-// fill sets the command, the results and the reports, with variables for their placeholders.
-func (f *file) fill(req *request.Request, l *list) (notes []string, err error) {
-	filler := &filler{list: l}
+// translatePlaceholders sets the command, results and reports, with their placeholders replaced by variables.
+func (f *jobFile) translatePlaceholders(req *request.Request, l *list) (notes []string, err error) {
+	tr := &translator{list: l}
 	f.Command = req.Command
 	if req.List.Repeat.HasList() {
-		if f.Command, err = filler.command(req.Command, req.List.Size > 0); err != nil {
+		if f.Command, err = tr.command(req.Command, req.List.Size > 0); err != nil {
 			return nil, fmt.Errorf("%s: %w", l.name, err)
 		}
-		filler.noteHeadingsIn(req.Files.Patterns)
-		notes = filler.notes()
+		tr.scanFilePatterns(req.Files.Patterns)
+		notes = tr.notes()
 	}
-	all, err := fillPatterns(req, filler, "--results", slices.Concat(req.Results.Required, req.Results.Optional))
+	all, err := translatePatterns(req, tr, "--results", slices.Concat(req.Results.Required, req.Results.Optional))
 	if err != nil {
 		return nil, err
 	}
 	f.Results, f.OptionalResults = all[:len(req.Results.Required)], all[len(req.Results.Required):]
-	f.Reports, err = fillPatterns(req, filler, "--reports", req.Results.Reports)
-	f.warnings = filler.warnings
-	f.namesHeading = filler.namesHeading
+	f.Reports, err = translatePatterns(req, tr, "--reports", req.Results.Reports)
+	f.warnings = tr.warnings
+	f.namesHeading = tr.namesHeading
 	return notes, err
 }
 
-// fillPatterns returns the patterns of a flag with variables for their placeholders.
-func fillPatterns(req *request.Request, filler *filler, flag string, patterns []string) ([]string, error) {
-	filled, err := filler.replace(patterns)
+// translatePatterns replaces the placeholders in a flag's patterns with variables. It fails if a pattern refers to an item and there is no
+// list.
+func translatePatterns(req *request.Request, tr *translator, flag string, patterns []string) ([]string, error) {
+	filled, err := tr.replace(patterns)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
@@ -190,7 +192,7 @@ func fillPatterns(req *request.Request, filler *filler, flag string, patterns []
 func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }
 
 // json returns the job file as one line of JSON.
-func (f *file) json() ([]byte, error) {
+func (f *jobFile) json() ([]byte, error) {
 	text, err := json.Marshal(f)
 	return notInYAML().ReplaceAllFunc(text, func(char []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0]) }), err
 }
@@ -199,7 +201,7 @@ func (f *file) json() ([]byte, error) {
 var notInYAML = lazy.Regexp(`[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
 
 // yaml returns the job file as a person would write it.
-func (f *file) yaml() ([]byte, error) {
+func (f *jobFile) yaml() ([]byte, error) {
 	var root yaml.Node
 	text, err := f.json()
 	if err == nil {
@@ -208,7 +210,7 @@ func (f *file) yaml() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	tidy(&root)
+	useBlockStyle(&root)
 	var out bytes.Buffer
 	e := yaml.NewEncoder(&out)
 	e.SetIndent(2)
@@ -221,8 +223,9 @@ func (f *file) yaml() ([]byte, error) {
 
 var needsNoQuotes = lazy.Regexp(`^-{0,2}[\w./][\w./=-]*$`)
 
-// tidy removes JSON's braces, and the quotes that no text needs. The encoder quotes a text again that looks like a number.
-func tidy(n *yaml.Node) {
+// useBlockStyle restyles parsed JSON as block YAML without needless quotes. The encoder adds the quotes back to a string that looks like a
+// number.
+func useBlockStyle(n *yaml.Node) {
 	switch {
 	case n.Kind == yaml.MappingNode, n.Kind == yaml.ScalarNode && needsNoQuotes().MatchString(n.Value):
 		n.Style = 0
@@ -230,6 +233,6 @@ func tidy(n *yaml.Node) {
 		n.Style = yaml.SingleQuotedStyle
 	}
 	for _, child := range n.Content {
-		tidy(child)
+		useBlockStyle(child)
 	}
 }

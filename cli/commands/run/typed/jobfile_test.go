@@ -13,7 +13,7 @@ func TestAnyWordSurvivesTheJobFile(t *testing.T) {
 		"|", ">", "é", "\u00a0", "\u0085", "\u2028", "\ufeff", "😀", "\x1b", "\x7f", ".", "=", "<<", "2026-01-01"}
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 500 {
-		f := &file{Name: "x", Command: []string{"x"}, Retry: retry{1}}
+		f := &jobFile{Name: "x", Command: []string{"x"}, Retry: retry{1}}
 		for range 4 {
 			word := ""
 			for range r.IntN(4) * r.IntN(12) {

@@ -27,16 +27,16 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// list is what each list flag becomes. The zero value stands for a command without a list.
+// list holds the items of --each, --lines or --csv. The zero value means that the command has no list.
 type list struct {
 	itemlist.List
 	name string // what messages call the list
-	// patterns are set if --each has found the files itself. Items is then empty if only a machine of the cluster can list them.
-	patterns []string
-	namesIn  map[string][]string // as in jobfile.Job, for Notes
-	folders  []string            // the items of --each - that are folders
-	empty    bool                // the patterns of a scheduled line match nothing now
-	listed   []string            // the items in the order in which they were given; nil unless sorting has changed that
+	// patterns is set if --each was given patterns rather than "-". Items is then empty if only a machine of the cluster can list the files.
+	patterns   []string
+	namesIn    map[string][]string // as in jobfile.Job, for Notes
+	folders    []string            // the items of --each - that are folders
+	empty      bool                // the patterns of a schedule match nothing at the moment
+	inputOrder []string            // the items in the user's order; nil unless Items was sorted into another
 }
 
 func (l *list) isTable() bool { return len(l.Columns) > 0 }
@@ -57,13 +57,13 @@ func (l *list) forLoader() *itemlist.List {
 	return &l.List
 }
 
-// readList reads the list of a line.
+// readList reads the request's items from its patterns, its list file or stdin.
 func readList(ctx context.Context, c *command.Call, req *request.Request, load jobfile.Options) (*list, error) {
 	switch {
 	case !req.List.Repeat.HasList():
 		return &list{}, nil
 	case req.List.Repeat == request.EachFile && req.List.Sources[0] != request.Stdin:
-		if err := checkShares(c, req); err != nil {
+		if err := rejectUNCPatterns(c, req); err != nil {
 			return nil, err
 		}
 		l, err := findFiles(c, req, load)
@@ -86,7 +86,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 		return nil, loader.ErrNothingLeft
 	}
 	if bad, ok := errors.AsType[*itemlist.Error](err); ok {
-		return nil, l.refuse(bad.What, bad.Advice)
+		return nil, l.usageError(bad.What, bad.Advice)
 	}
 	if unreadable, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, c.Usage("--%s %s: cannot be read: %v.", req.List.Repeat, l.name, unreadable.Err)
@@ -99,7 +99,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 		l.Notes = append(l.Notes, cmdline.LostLetterNotes(l.Items)...)
 	}
 	if req.List.Repeat == request.EachFile {
-		if err := l.checkFiles(c, req); err != nil {
+		if err := l.normalizeFileItems(c, req); err != nil {
 			return nil, err
 		}
 	}
@@ -107,7 +107,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 	return l, nil
 }
 
-// readItems reads the file or the standard input that has a list.
+// readItems opens the request's list file or stdin, and parses it.
 func readItems(ctx context.Context, in *command.Input, req *request.Request) (*itemlist.List, error) {
 	return command.Parse(ctx, in, req.List.Sources[0], func(r io.Reader) (*itemlist.List, error) { return parseList(r, req) })
 }
@@ -124,7 +124,7 @@ func parseList(r io.Reader, req *request.Request) (*itemlist.List, error) {
 	return itemlist.Read(r, itemlist.SavedLines)
 }
 
-func (l *list) refuse(what, advice string) error {
+func (l *list) usageError(what, advice string) error {
 	return &exit.Error{Code: exit.BadUsage, Detail: l.name + ": " + what + ". Nothing was submitted.", Hint: advice}
 }
 
@@ -133,7 +133,7 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 	l := &list{name: "--each"}
 	var folders []string
 	for _, word := range req.List.Sources {
-		switch info, err := os.Stat(filepath.Join(startOf(req, word), word)); {
+		switch info, err := os.Stat(filepath.Join(baseDir(req, word), word)); {
 		case err != nil:
 			l.patterns = append(l.patterns, word)
 		case info.IsDir() && len(req.List.Sources) > 1 && !glob.TakesFolders(word): // a shell has expanded *
@@ -149,10 +149,10 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 	}
 	l.namesIn = map[string][]string{}
 	for some := range slices.Chunk(l.patterns, maxPatterns) { // a shell may have made more names than a job file can hold
-		job, err := loadFile(c, &file{Name: "list", Command: []string{"true"}, Workdir: req.Workdir(), Shards: shards{Files: some}, Retry: retry{1}}, onlyEnv(load))
+		job, err := loadFile(c, &jobFile{Name: "list", Command: []string{"true"}, Workdir: req.Workdir(), Shards: shards{Files: some}, Retry: retry{1}}, withOnlyEnvSet(load))
 		l.empty = errors.Is(err, loader.ErrNothingLeft) && len(l.Items) == 0
 		if errors.Is(err, loader.ErrNothingLeft) {
-			continue // the rest of the line must still be checked
+			continue // the rest of the request must still be validated
 		}
 		if err != nil {
 			return nil, err
@@ -170,8 +170,8 @@ func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*li
 	return l, nil
 }
 
-// startOf returns the folder in which a name of --each starts.
-func startOf(req *request.Request, name string) string {
+// baseDir returns the folder that an --each value is relative to, or "" if the value is absolute.
+func baseDir(req *request.Request, name string) string {
 	switch {
 	case filepath.IsAbs(name):
 		return ""
@@ -182,7 +182,7 @@ func startOf(req *request.Request, name string) string {
 }
 
 func matchesAFile(req *request.Request, pattern string) bool {
-	root := startOf(req, pattern)
+	root := baseDir(req, pattern)
 	if root == "" {
 		root = filepath.VolumeName(pattern) + "/"
 	}
@@ -190,8 +190,8 @@ func matchesAFile(req *request.Request, pattern string) bool {
 	return len(found) > 0
 }
 
-// checkFiles checks the list of --each -, and makes it like the matches of a pattern.
-func (l *list) checkFiles(c *command.Call, req *request.Request) error {
+// normalizeFileItems validates the paths read by --each -, and cleans, deduplicates and sorts them like the matches of a pattern.
+func (l *list) normalizeFileItems(c *command.Call, req *request.Request) error {
 	in := c.Input
 	sent := req.Folder() == ""
 	var files []string
@@ -206,15 +206,15 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 		switch info, err := os.Stat(in.Path(name)); {
 		case err != nil:
 			asText := request.Correction{Without: []string{"each"}, With: []string{"--lines", request.Stdin}}
-			return l.refuse(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), asText.Step(report.ItemsAsText, c, req).String())
+			return l.usageError(task.ShowFile(name)+" cannot be read: "+errors.Unwrap(err).Error(), asText.Step(report.ItemsAsText, c, req).String())
 		case info.IsDir() && !takesFolder:
-			return l.refuse(task.ShowFile(name)+" is a folder", "To take a folder as an item, end its name with /. To list only files, use find -type f")
+			return l.usageError(task.ShowFile(name)+" is a folder", "To take a folder as an item, end its name with /. To list only files, use find -type f")
 		case !info.IsDir() && takesFolder:
-			return l.refuse(task.ShowFile(name)+" is not a folder", "Remove the / at its end")
+			return l.usageError(task.ShowFile(name)+" is not a folder", "Remove the / at its end")
 		case !info.IsDir() && !info.Mode().IsRegular():
-			return l.refuse(task.ShowFile(name)+" is not a regular file", "List only files, as with find -type f")
+			return l.usageError(task.ShowFile(name)+" is not a regular file", "List only files, as with find -type f")
 		case sent && (!filepath.IsLocal(name) || filepath.Clean(name) == "."):
-			return l.refuse(task.ShowFile(name)+" cannot be sent, because it is not a relative path inside the current folder",
+			return l.usageError(task.ShowFile(name)+" cannot be sent, because it is not a relative path inside the current folder",
 				"Change to a folder that contains all files, and list them with find .")
 		case sent:
 			name = filepath.ToSlash(filepath.Clean(name))
@@ -235,15 +235,16 @@ func (l *list) checkFiles(c *command.Call, req *request.Request) error {
 	}
 	l.Items = files
 	if sent && !req.Output.KeepOrder && !slices.IsSorted(files) { // scripts rely on the numbers {#} of the sorted list
-		l.listed = files
+		l.inputOrder = files
 		l.Items = slices.Sorted(slices.Values(files))
 	}
 	return nil
 }
 
-// orderNotes is for a line with -j. It runs few tasks at a time, so its author may expect them to start as they are listed.
+// orderNotes returns a note if the list was sorted and the request has -j. A user who runs few tasks at a time may expect them to start in
+// list order.
 func (l *list) orderNotes(req *request.Request) []string {
-	if l.listed == nil || req.Jobs == 0 {
+	if l.inputOrder == nil || req.Jobs == 0 {
 		return nil
 	}
 	advice := "add -k"

@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/spec/mentions"
 )
 
-// This file finds out which of the names in a line are files here. Package mentions finds the names.
+// This file checks which of the command's words are local files. Package mentions extracts the candidates.
 
 // systemFolders hold each machine's own programs and settings.
 var systemFolders = []string{"bin", "sbin", "lib", "lib64", "usr", "opt", "etc", "proc", "sys", "dev", "run", "System", "Library", "Applications", "Windows", "Program Files"}
@@ -20,7 +20,7 @@ var systemFolders = []string{"bin", "sbin", "lib", "lib64", "usr", "opt", "etc",
 // paths. The program itself and the system's files do not count unless they are in the command's folder.
 func namedFiles(req *request.Request) (files []string) {
 	folder := req.Folder()
-	for _, name := range withMatches(folder, mentions.NamesIn(req.Command)) {
+	for _, name := range withGlobMatches(folder, mentions.NamesIn(req.Command)) {
 		path := name
 		if !filepath.IsAbs(name) {
 			if os.IsPathSeparator(name[0]) { // on Windows a switch such as /c, or a path from the top of the drive
@@ -36,8 +36,7 @@ func namedFiles(req *request.Request) (files []string) {
 		isRoot := folder == filepath.Dir(folder)
 		isBelowFolder := err == nil && filepath.IsLocal(rel) && !isRoot
 		inFolder := !filepath.IsAbs(name) || isBelowFolder
-		top, _, _ := strings.Cut(filepath.ToSlash(path[len(filepath.VolumeName(path))+1:]), "/")
-		isData := info.Mode().IsRegular() && name != req.Command[0] && !slices.Contains(systemFolders, top)
+		isData := info.Mode().IsRegular() && name != req.Command[0] && !isSystemPath(path)
 		if inFolder || isData {
 			files = append(files, name)
 		}
@@ -48,8 +47,9 @@ func namedFiles(req *request.Request) (files []string) {
 // maxMatches is how many files of one pattern are compared.
 const maxMatches = 1000
 
-// withMatches adds to some names the files in a folder that match those which are patterns, such as lib/*. A lone * may be a product.
-func withMatches(folder string, names []string) []string {
+// withGlobMatches returns names plus the files in folder that match the glob patterns among them, such as lib/*. A lone * is skipped,
+// because it may be a multiplication.
+func withGlobMatches(folder string, names []string) []string {
 	all := slices.Clone(names)
 	for _, name := range names {
 		if name != "*" && strings.ContainsAny(name, "*?") && !strings.Contains(name, "**") && filepath.IsAbs(folder) {

@@ -17,7 +17,7 @@ func TestNamedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for line, want := range map[string][]string{
+	for args, want := range map[string][]string{
 		"python3¦w.py¦missing.txt":          {"w.py"},
 		"./w.py":                            {"./w.py"},
 		"w.py":                              nil, // a program on the PATH
@@ -29,8 +29,8 @@ func TestNamedFiles(t *testing.T) {
 		other:                               nil, // each machine has its own programs
 		"cat¦/etc/passwd¦/¦/proc/self/stat": nil,
 	} {
-		if got := namedFiles(&request.Request{Command: strings.Split(line, "¦"), Dir: dir}); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", line, got, want)
+		if got := namedFiles(&request.Request{Command: strings.Split(args, "¦"), Dir: dir}); !slices.Equal(got, want) {
+			t.Errorf("%s: %q, want %q", args, got, want)
 		}
 	}
 }

@@ -14,27 +14,27 @@ import (
 	"lanjobs/task/spec/jobfile"
 )
 
-// This file keeps a command in the caller's folder. Machines that are known not to share it are excluded by placement, so they get no
-// task. The others check task.StageSpec.WorkdirIsCallers themselves.
+// This file restricts a command to the machines that share the caller's folder. A placement requirement excludes those known not to share
+// it. The others check at run time (task.StageSpec.WorkdirIsCallers).
 
-// folderRule says how a job is kept in the caller's folder.
+// folderRule restricts a job to the machines that share the caller's folder.
 type folderRule struct {
-	applies bool
-	// admitsUnproven means that a machine without proof counts if it has the path on a network file system.
+	applies bool // false if the job may run in other folders
+	// admitsUnproven also allows a machine that the marker file could not verify, if it has the path on a network file system.
 	admitsUnproven bool
-	machines       []string // the only ones that get tasks; nil if none must be excluded
+	machines       []string // the only machines that get tasks; nil if none needs excluding
 }
 
 func (r folderRule) requirement() task.Requirement {
 	return task.Requirement{Label: "node", Op: task.OpIn, Values: r.machines}
 }
 
-// folderRuleFor returns the zero folderRule for a command that may run in other folders.
-func folderRuleFor(req *request.Request, s *surroundings) folderRule {
-	if !s.inCluster() || !req.MeansOwnFolder() {
+// folderRuleFor returns the request's folderRule, which is the zero value if the command may run in other folders.
+func folderRuleFor(req *request.Request, env *environment) folderRule {
+	if !env.inCluster() || !req.MeansOwnFolder() {
 		return folderRule{}
 	}
-	proved := s.named(sameFolder)
+	proved := env.machinesWith(sharedFolder)
 	isSchedule := req.SetsWithin("schedule")
 	switch {
 	case req.Place.Here:
@@ -42,17 +42,17 @@ func folderRuleFor(req *request.Request, s *surroundings) folderRule {
 	case isSchedule && req.IsStored(): // an edit may be typed on any machine, so it can prove nothing
 		return folderRule{machines: req.StoredMachines()}
 	}
-	proved = s.withHome(proved)
+	proved = env.withHome(proved)
 	switch {
-	case isSchedule, s.level < task.StrictDefaults.Level && s.members > 1: // an edit of the times, or an older node, would lose the check
+	case isSchedule, env.level < task.StrictDefaults.Level && env.members > 1: // an edit of the times, or an older node, would lose the check
 		return folderRule{applies: true, machines: proved}
-	case len(s.lacking()) == 0:
+	case len(env.notSharing()) == 0:
 		return folderRule{applies: true, admitsUnproven: true}
 	}
-	return folderRule{applies: true, admitsUnproven: true, machines: append(proved, s.named(unknownFolder)...)}
+	return folderRule{applies: true, admitsUnproven: true, machines: append(proved, env.machinesWith(unknownFolder)...)}
 }
 
-// SharingMachines returns the machines to which the folderRule of a stored stage limits it, or nil.
+// SharingMachines returns the machines that a stored stage's folderRule allows, or nil if it excludes none.
 func SharingMachines(st *task.StageSpec) []string {
 	for _, r := range slices.Backward(st.Require) {
 		if r.Label == "node" && r.Op == task.OpIn {
@@ -62,21 +62,21 @@ func SharingMachines(st *task.StageSpec) []string {
 	return nil
 }
 
-// withHome adds this machine to some names. It has the folder even while it can take no task.
-func (s *surroundings) withHome(names []string) []string {
-	if s.home == "" || slices.Contains(names, s.home) {
+// withHome returns names with this machine added. It always has the folder, even while it can take no task.
+func (env *environment) withHome(names []string) []string {
+	if env.home == "" || slices.Contains(names, env.home) {
 		return names
 	}
-	return append(names, s.home)
+	return append(names, env.home)
 }
 
-// lacking returns the machines that are known not to share the folder.
-func (s *surroundings) lacking() []string {
-	return slices.Concat(s.named(ownFolder), s.named(noFolder))
+// notSharing returns the machines that are known not to share the folder.
+func (env *environment) notSharing() []string {
+	return slices.Concat(env.machinesWith(separateFolder), env.machinesWith(noFolder))
 }
 
-// keepInFolder writes a folderRule into the job file.
-func (f *file) keepInFolder(req *request.Request, rule folderRule) {
+// setFolderRule stores rule in f, and adds its requirement to placement.require.
+func (f *jobFile) setFolderRule(req *request.Request, rule folderRule) {
 	f.folderRule = rule
 	f.Placement.Require = req.Requirements()
 	if rule.machines != nil && !slices.Contains(f.Placement.Require, rule.requirement().String()) {
@@ -84,23 +84,24 @@ func (f *file) keepInFolder(req *request.Request, rule folderRule) {
 	}
 }
 
-// loadPlaced loads the job file, and refuses it if no machine can run it in its folder.
-func (f *file) loadPlaced(c *command.Call, req *request.Request, s *surroundings, load jobfile.Options) (jobfile.Job, error) {
-	job, err := loadFile(c, f, s.loadOptions(load))
+// loadWithFolderRule loads the job file, and applies its folderRule and mount points to the spec. If no eligible machine shares the
+// folder, it returns a usage error. A stored schedule without --here instead drops the rule, with a warning.
+func (f *jobFile) loadWithFolderRule(c *command.Call, req *request.Request, env *environment, load jobfile.Options) (jobfile.Job, error) {
+	job, err := loadFile(c, f, env.loadOptions(load))
 	if err != nil {
 		return job, err
 	}
 	st := &job.Spec.Stages[len(job.Spec.Stages)-1]
 	rule := f.folderRule
-	if rule.applies && s.leavesNoMachine(rule, st) {
+	if rule.applies && env.leavesNoMachine(rule, st) {
 		if !req.IsStored() || req.Place.Here {
-			return job, s.refuse(c, req)
+			return job, env.errNoMachineShares(c, req)
 		}
 		c.Report.Warn("lanjobs: warning: no machine that can run the command shares this folder, so they work in other folders. " +
 			"To say what it needs, add --anywhere, --files GLOB or --workdir . to the schedule.")
-		f.keepInFolder(req, folderRule{})
-		f.chooseMissingWorkdir(req, s)
-		return f.loadPlaced(c, req, s, load)
+		f.setFolderRule(req, folderRule{})
+		f.chooseMissingWorkdir(req, env)
+		return f.loadWithFolderRule(c, req, env, load)
 	}
 	isRule := func(r task.Requirement) bool { return r.String() == rule.requirement().String() }
 	if rule.machines != nil && !slices.ContainsFunc(st.Require, isRule) { // --set has replaced the key
@@ -108,35 +109,36 @@ func (f *file) loadPlaced(c *command.Call, req *request.Request, s *surroundings
 	}
 	st.WorkdirIsCallers = rule.admitsUnproven
 	if job.Spec.Schedule == nil { // a schedule outlives the mounts of today
-		st.WorkdirMounts = s.mountsFor(st)
+		st.WorkdirMounts = env.mountsFor(st)
 	}
 	return job, nil
 }
 
-// leavesNoMachine reports whether a stage would wait for a machine that shares the folder. If no machine suits it anyway, the cluster says why.
-func (s *surroundings) leavesNoMachine(rule folderRule, st *task.StageSpec) bool {
-	suitable := s.suitableFor(st, rule)
+// leavesNoMachine reports whether rule excludes every machine that could otherwise run the stage. If no machine is eligible anyway, it
+// leaves the explanation to the cluster, unless the rule has no machine to name.
+func (env *environment) leavesNoMachine(rule folderRule, st *task.StageSpec) bool {
+	suitable := env.eligibleMachines(st, rule)
 	if len(suitable) == 0 {
 		canNameNone := !rule.admitsUnproven && rule.machines == nil
 		return canNameNone
 	}
 	return !slices.ContainsFunc(suitable, func(m machine) bool {
 		mayBeOnShare := m.folder == unknownFolder && m.hasPath
-		return m.folder == sameFolder || rule.admitsUnproven && mayBeOnShare
+		return m.folder == sharedFolder || rule.admitsUnproven && mayBeOnShare
 	})
 }
 
-// suitableFor returns the machines that could run a stage if they had its folder.
-func (s *surroundings) suitableFor(st *task.StageSpec, rule folderRule) []machine {
+// eligibleMachines returns the machines that could run a stage if they had its folder.
+func (env *environment) eligibleMachines(st *task.StageSpec, rule folderRule) []machine {
 	require := slices.DeleteFunc(slices.Clone(st.Require), func(r task.Requirement) bool { return r.String() == rule.requirement().String() })
-	return slices.DeleteFunc(slices.Clone(s.machines), func(m machine) bool {
+	return slices.DeleteFunc(slices.Clone(env.machines), func(m machine) bool {
 		return len(task.Unmatched(require, &m.info)) > 0 || !st.Resources.Suits(m.gpus)
 	})
 }
 
-// refuse returns the error for a command that no machine can run in the caller's folder.
-func (s *surroundings) refuse(c *command.Call, req *request.Request) error {
-	if unanswered := s.unanswered(); len(unanswered) > 0 {
+// errNoMachineShares returns the error for a command that no machine can run in the caller's folder.
+func (env *environment) errNoMachineShares(c *command.Call, req *request.Request) error {
+	if unanswered := env.unanswered(); len(unanswered) > 0 {
 		return c.Usage("%s did not answer, so it is not known whether this folder is shared there. Nothing was submitted. Try again.", roster.AndList(unanswered))
 	}
 	lines := []string{"no machine that can run the command shares this folder. Nothing was submitted."}
@@ -144,31 +146,31 @@ func (s *surroundings) refuse(c *command.Call, req *request.Request) error {
 		lines = append(lines, "To send the folder, write --files . instead of --here; if the command needs no file, --anywhere; to run in this process, --local")
 	} else {
 		anywhere := request.Correction{With: []string{"--anywhere"}}.Step(report.RunAnywhere, c, req)
-		lines = append(lines, s.waysOut(req, anywhere)...)
+		lines = append(lines, env.placementHints(req, anywhere)...)
 	}
 	return c.Usage("%s", strings.Join(lines, "\n"+exit.Indent))
 }
 
-// waysOut returns the ways in which a command reaches the machines that do not share its folder, one on each line.
-func (s *surroundings) waysOut(req *request.Request, anywhere report.Step) []string {
+// placementHints returns the lines that tell the user how to use machines that do not share the folder.
+func (env *environment) placementHints(req *request.Request, anywhere report.Step) []string {
 	lines := []string{anywhere.String(), "To send files and fetch results, add --files GLOB and --results GLOB."}
 	if req.List.Repeat == request.EachFile {
 		lines = []string{"To send each file to its task, add --results GLOB, or --anywhere if the command only prints."}
 	}
-	if len(s.named(ownFolder)) > 0 {
+	if len(env.machinesWith(separateFolder)) > 0 {
 		lines = append(lines, "If you keep a synced copy of this folder there, add: --workdir .")
 	}
 	return lines
 }
 
-// idleNote returns the note for a job that would use more machines if they shared its folder, or "".
-func (f *file) idleNote(req *request.Request, s *surroundings, st *task.StageSpec) string {
+// idleMachinesNote returns the note for a job that would use more machines if they shared its folder, or "".
+func (f *jobFile) idleMachinesNote(req *request.Request, env *environment, st *task.StageSpec) string {
 	usesOneMachine := st.Shards == 1 || st.Parallelism == 1
 	if !f.folderRule.applies || req.Place.Here || usesOneMachine {
 		return ""
 	}
 	var idle []string
-	for _, m := range s.suitableFor(st, f.folderRule) {
+	for _, m := range env.eligibleMachines(st, f.folderRule) {
 		isExcluded := f.folderRule.machines != nil && !slices.Contains(f.folderRule.machines, m.name)
 		if m.ready && isExcluded && !m.unanswered {
 			idle = append(idle, m.name)
@@ -181,28 +183,28 @@ func (f *file) idleNote(req *request.Request, s *surroundings, st *task.StageSpe
 	if len(idle) > 1 {
 		what = "%s get no tasks, because the command runs in this folder, and they do not share it."
 	}
-	lines := append([]string{fmt.Sprintf(what, roster.AndList(idle))}, s.waysOut(req, report.Adding(report.RunAnywhere, "--anywhere"))...)
+	lines := append([]string{fmt.Sprintf(what, roster.AndList(idle))}, env.placementHints(req, report.Adding(report.RunAnywhere, "--anywhere"))...)
 	return strings.Join(lines, "\n"+exit.Indent)
 }
 
-// mountsFor returns the mount point that holds the workdir of a stage on each machine that has told one. With WorkdirIsCallers, it
-// returns an entry for exactly those that share the folder.
-func (s *surroundings) mountsFor(st *task.StageSpec) (mounts []task.WorkdirMount) {
+// mountsFor returns the mount point of the stage's workdir on each machine that has reported one. With WorkdirIsCallers, it instead
+// returns an entry for exactly the machines that share the folder, even if they have no mount point.
+func (env *environment) mountsFor(st *task.StageSpec) (mounts []task.WorkdirMount) {
 	if st.Workdir == "" {
 		return nil
 	}
-	for _, m := range s.machines {
+	for _, m := range env.machines {
 		hasEntry := m.mountPoint != ""
 		if st.WorkdirIsCallers {
-			hasEntry = m.folder == sameFolder
+			hasEntry = m.folder == sharedFolder
 		}
 		if hasEntry {
 			mounts = append(mounts, task.WorkdirMount{Machine: m.name, Point: m.mountPoint})
 		}
 	}
-	lacksHome := s.home != "" && !slices.Contains(s.named(sameFolder), s.home)
+	lacksHome := env.home != "" && !slices.Contains(env.machinesWith(sharedFolder), env.home)
 	if st.WorkdirIsCallers && lacksHome {
-		mounts = append(mounts, task.WorkdirMount{Machine: s.home})
+		mounts = append(mounts, task.WorkdirMount{Machine: env.home})
 	}
 	return mounts
 }

@@ -10,51 +10,51 @@ import (
 )
 
 // cluster returns this machine, mini, with a machine nas that has a kind of folder.
-func cluster(nas folderKind) *surroundings {
-	return &surroundings{members: 2, home: "mini", level: task.StrictDefaults.Level,
-		machines: []machine{{name: "mini", ready: true, folder: sameFolder}, {name: "nas", ready: true, folder: nas}}}
+func cluster(nas folderKind) *environment {
+	return &environment{members: 2, home: "mini", level: task.StrictDefaults.Level,
+		machines: []machine{{name: "mini", ready: true, folder: sharedFolder}, {name: "nas", ready: true, folder: nas}}}
 }
 
 func TestWhereACommandRuns(t *testing.T) {
 	const short, long, onlyMini = "auto", "", "node in (mini)"
 	const elsewhere, private = task.WorkdirElsewhere, task.WorkdirPrivate
-	withOldNode := func(nas folderKind) *surroundings {
+	withOldNode := func(nas folderKind) *environment {
 		s := cluster(nas)
 		s.level = task.OldestLevel
 		return s
 	}
 	for _, c := range []struct {
 		flags   string
-		s       *surroundings
+		s       *environment
 		missing task.MissingWorkdir
 		ttl     string
 		require string
 		checks  bool // the machines check WorkdirIsCallers
 	}{
 		{"--lines -", cluster(noFolder), elsewhere, long, onlyMini, true},
-		{"--lines -", cluster(ownFolder), elsewhere, long, onlyMini, true},
+		{"--lines -", cluster(separateFolder), elsewhere, long, onlyMini, true},
 		{"--lines -", cluster(unknownFolder), elsewhere, long, "", true},
-		{"--lines -", cluster(sameFolder), elsewhere, short, "", true},
+		{"--lines -", cluster(sharedFolder), elsewhere, short, "", true},
 		{"--lines -", withOldNode(unknownFolder), elsewhere, long, onlyMini, false},
-		{"--lines - --require ssd", cluster(ownFolder), elsewhere, long, "ssd " + onlyMini, true},
+		{"--lines - --require ssd", cluster(separateFolder), elsewhere, long, "ssd " + onlyMini, true},
 		{"--lines - --here", cluster(unknownFolder), elsewhere, long, onlyMini, false},
-		{"--lines - --here", cluster(sameFolder), elsewhere, short, "node in (mini,nas)", false},
+		{"--lines - --here", cluster(sharedFolder), elsewhere, short, "node in (mini,nas)", false},
 		{"--lines - --anywhere", cluster(noFolder), "", short, "", false},
 		{"--lines - --set files=.", cluster(noFolder), "", short, "", false},
-		{"--lines - --workdir .", cluster(ownFolder), elsewhere, short, "", false},
+		{"--lines - --workdir .", cluster(separateFolder), elsewhere, short, "", false},
 		{"--lines - --workdir ${LANJOBS_ITEM}", cluster(unknownFolder), "", short, "", false},
 		{"--lines - --on nas", cluster(noFolder), elsewhere, long, "node=nas", false},
-		{"", cluster(ownFolder), elsewhere, long, onlyMini, true},
-		{"--attach", cluster(ownFolder), elsewhere, long, onlyMini, true},
+		{"", cluster(separateFolder), elsewhere, long, onlyMini, true},
+		{"--attach", cluster(separateFolder), elsewhere, long, onlyMini, true},
 		{"--detach --set schedule.every=1h", cluster(unknownFolder), elsewhere, long, onlyMini, false},
-		{"--on nas", cluster(ownFolder), "", long, "node=nas", false},
+		{"--on nas", cluster(separateFolder), "", long, "node=nas", false},
 		{"--all", cluster(noFolder), private, long, "", false},
 	} {
 		req, err := request.Parse(strings.Fields(c.flags+" -- echo"), request.Environment{Dir: t.TempDir()})
 		if err != nil {
 			t.Fatalf("%s: %v", c.flags, err)
 		}
-		f, _, err := newFile(req, &list{}, c.s)
+		f, _, err := newJobFile(req, &list{}, c.s)
 		if err != nil {
 			t.Fatalf("%s: %v", c.flags, err)
 		}
@@ -70,7 +70,7 @@ func TestFilesToCompare(t *testing.T) {
 	on := func(l typed) typed { l.Place.On = "nas"; return l }
 	for _, c := range []struct {
 		list typed
-		line string
+		args string
 		want []string
 	}{
 		{lines, "sh¦-c¦cat in/{}.txt ${HOME}/{} > {.}.out", []string{itemVar, "in/" + itemVar + ".txt", "w.py"}},
@@ -81,10 +81,10 @@ func TestFilesToCompare(t *testing.T) {
 		{on(files), "cat", []string{itemVar}},
 		{on(lines), "cat", nil},
 	} {
-		s := cluster(ownFolder)
-		c.list.Command, c.list.Dir = strings.Split(c.line, "¦"), t.TempDir()
+		s := cluster(separateFolder)
+		c.list.Command, c.list.Dir = strings.Split(c.args, "¦"), t.TempDir()
 		s.files = []string{"w.py"}
-		f, _, err := newFile(&c.list.Request, &c.list.list, s)
+		f, _, err := newJobFile(&c.list.Request, &c.list.list, s)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestFilesToCompare(t *testing.T) {
 		lacks := func(path string) bool { return !slices.Contains(got, path) }
 		isOutput := func(path string) bool { return strings.HasSuffix(path, ".out") || strings.Contains(path, "HOME") }
 		if slices.ContainsFunc(c.want, lacks) || slices.ContainsFunc(got, isOutput) || c.list.Place.On != "" && len(got) != len(c.want) {
-			t.Errorf("%s: %q", c.line, got)
+			t.Errorf("%s: %q", c.args, got)
 		}
 	}
 }

@@ -20,56 +20,56 @@ const (
 	shardVar = "${LANJOBS_SHARD}"
 )
 
-// plain maps the placeholders that any list has to the variables of a task.
-var plain = map[string]string{"": itemVar, "+": itemsVar, "#": shardVar}
+// basicPlaceholders maps the placeholders that every list has, without their braces, to task variables.
+var basicPlaceholders = map[string]string{"": itemVar, "+": itemsVar, "#": shardVar}
 
-// part is a piece of a file's name. In a placeholder its suffix stands alone, or follows a column or 1.
-type part struct {
-	suffix   string
-	ofItem   string
-	ofColumn task.Part
+// pathPart is a modifier that selects a part of a path, as in {.}, {1/} or {name//}.
+type pathPart struct {
+	suffix       string
+	itemVariable string
+	columnPart   task.Part
 }
 
-// parts has the longer suffixes first.
-var parts = []part{
+// pathParts is ordered so that cutPart tries longer suffixes first.
+var pathParts = []pathPart{
 	{"/.", "${LANJOBS_ITEM_STEM}", task.PartStem},
 	{"//", "${LANJOBS_ITEM_DIR}", task.PartDir},
 	{"/", "${LANJOBS_ITEM_NAME}", task.PartName},
 	{".", "${LANJOBS_ITEM_ROOT}", task.PartRoot},
 }
 
-// cutPart divides the text in braces into a name and a part, which is nil if there is none.
-func cutPart(text string) (string, *part) {
-	for i := range parts {
-		if name, found := strings.CutSuffix(text, parts[i].suffix); found {
-			return name, &parts[i]
+// cutPart splits the text between braces into a name and its pathPart suffix, which is nil if there is none.
+func cutPart(text string) (string, *pathPart) {
+	for i := range pathParts {
+		if name, found := strings.CutSuffix(text, pathParts[i].suffix); found {
+			return name, &pathParts[i]
 		}
 	}
 	return text, nil
 }
 
 var (
-	// likeColumn matches what a person may have meant as a column, unlike {a,b}, {1..9} or {"a": 1}.
-	likeColumn = lazy.Regexp(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
-	// ofParallel matches the placeholders of GNU parallel that lanjobs lacks: {..}, {+.}, {%}, {##}, {-1}, {2.}, {%.mov}, {:-x}, {= … =}.
-	ofParallel = lazy.Regexp(`^(\d*(/?\.\.\.?|\+/|\+\.{1,3}|\^\^?)|0?%|##|0#|-\d+(\.|//?|/\.)?|\d+(\.|//?|/\.)|%%?\.\pL\w+|:-.+|(-?\d+)?=.*=)$`)
-	// likeParallel matches those that are ordinary text too, as in printf '{%s}', and slips such as {./}.
-	likeParallel = lazy.Regexp(`^([#%:^][^\s,]+|/[^/\s]+/\S*|[./+#]{2,4})$`)
+	// columnLike matches what a person may have meant as a column, unlike {a,b}, {1..9} or {"a": 1}.
+	columnLike = lazy.Regexp(`^[\pL\pN_]([\pL\pM\pN_ -]*[\pL\pM\pN_])?$`)
+	// parallelOnly matches the placeholders of GNU parallel that lanjobs lacks: {..}, {+.}, {%}, {##}, {-1}, {2.}, {%.mov}, {:-x}, {= … =}.
+	parallelOnly = lazy.Regexp(`^(\d*(/?\.\.\.?|\+/|\+\.{1,3}|\^\^?)|0?%|##|0#|-\d+(\.|//?|/\.)?|\d+(\.|//?|/\.)|%%?\.\pL\w+|:-.+|(-?\d+)?=.*=)$`)
+	// parallelLike matches placeholders of GNU parallel that may also be ordinary text, as in printf '{%s}', and typos such as {./}.
+	parallelLike = lazy.Regexp(`^([#%:^][^\s,]+|/[^/\s]+/\S*|[./+#]{2,4})$`)
 )
 
-// filler replaces placeholders, such as {} and {lr}, with variables, such as ${LANJOBS_ITEM}.
-type filler struct {
+// translator replaces placeholders, such as {} and {lr}, with variables, such as ${LANJOBS_ITEM}.
+type translator struct {
 	list *list
 
 	namesHeading bool     // a placeholder has named a column by its heading
-	kept         []string // texts in braces that stay, although they may be meant as placeholders
+	kept         []string // braced texts that are left as they are, but may be meant as placeholders
 	keptInWord   []string // the same for numbers within a word, as in [0-9]{1}
-	warnings     []string // about texts in braces that do not give the column which a person probably means
+	warnings     []string // about braced texts that do not select the column that the user probably means
 }
 
-// command returns the words of a command with variables. If it has no placeholder, the item becomes its last argument.
-// several means that a shard has several items.
-func (f *filler) command(words []string, several bool) ([]string, error) {
+// command translates the placeholders in a command. If there are none, it appends the item as the last argument. several means that a
+// shard has several items.
+func (f *translator) command(words []string, several bool) ([]string, error) {
 	out, err := f.replace(words)
 	if err != nil || !slices.Equal(out, words) {
 		return out, err
@@ -93,12 +93,12 @@ func (l *list) columnVars() []string {
 }
 
 // replace replaces the placeholders in the words of a command, or in patterns.
-func (f *filler) replace(words []string) ([]string, error) {
+func (f *translator) replace(words []string) ([]string, error) {
 	out := make([]string, len(words))
 	for i, word := range words {
 		done := 0
 		for _, at := range request.InBraces().FindAllStringIndex(word, -1) {
-			text, err := f.one(braces{words, i, at[0], at[1]})
+			text, err := f.translateBraces(braces{words, i, at[0], at[1]})
 			if err != nil {
 				return nil, err
 			}
@@ -125,44 +125,45 @@ func (b braces) follows(characters string) bool {
 	return b.from > 0 && strings.IndexByte(characters, b.words[b.word][b.from-1]) >= 0
 }
 
-// with returns a variable in place of the innermost braces.
-func (b braces) with(variable string) string {
+// replacedBy returns the text with the innermost braces and their content replaced by variable.
+func (b braces) replacedBy(variable string) string {
 	return strings.Replace(b.text(), "{"+b.inside()+"}", variable, 1)
 }
 
-// one returns what stands for a text in braces.
-func (f *filler) one(b braces) (string, error) {
+// translateBraces returns the replacement for one braced text: a variable, or the text itself if it is not a placeholder.
+func (f *translator) translateBraces(b braces) (string, error) {
 	name, part := cutPart(b.inside())
-	variable, isPlain := plain[b.inside()]
+	variable, isPlain := basicPlaceholders[b.inside()]
 	switch {
 	case b.follows("$") && f.list.patterns == nil: // ${#} belongs to the shell; after --each GLOB, the first release has replaced it
 		return b.text(), nil
 	case isPlain:
-		return b.with(variable), nil
+		return b.replacedBy(variable), nil
 	case name == "" && f.list.isTable():
 		return "", fmt.Errorf("%s is a part of a file's name, but a row has columns. Name one, as in {1%s}: %s", b.text(), part.suffix, f.headings())
 	case name == "":
-		return b.with(f.ofItem(part)), nil
+		return b.replacedBy(f.itemPartVariable(part)), nil
 	case b.follows(`$%@^\`): // as in %{http_code}, HEAD@{1} and \d{2}
 		return b.text(), nil
 	case f.list.isTable():
-		return f.cell(b)
+		return f.translateColumn(b)
 	case name == "1" && part != nil && !b.doubled():
-		return f.ofItem(part), nil
+		return f.itemPartVariable(part), nil
 	}
-	return f.keep(b)
+	return f.keepLiteral(b)
 }
 
-func (f *filler) ofItem(p *part) string {
-	if p.ofColumn == task.PartRoot && f.list.patterns != nil { // as in the first release: ./a for a.txt
+// itemPartVariable returns the variable for a part of the item's path.
+func (f *translator) itemPartVariable(p *pathPart) string {
+	if p.columnPart == task.PartRoot && f.list.patterns != nil { // as in the first release: ./a for a.txt
 		return "${LANJOBS_ITEM_DIR}/${LANJOBS_ITEM_STEM}"
 	}
-	return p.ofItem
+	return p.itemVariable
 }
 
-// cell returns what stands for a text in braces if the list is a table.
-func (f *filler) cell(b braces) (string, error) {
-	name, part := b.inside(), (*part)(nil)
+// translateColumn is translateBraces for a table, where the braces may name a column.
+func (f *translator) translateColumn(b braces) (string, error) {
+	name, part := b.inside(), (*pathPart)(nil)
 	column, found := f.list.Column(name) // a heading such as "No." is no part
 	if !found {
 		name, part = cutPart(name)
@@ -170,16 +171,16 @@ func (f *filler) cell(b braces) (string, error) {
 	}
 	near := typo.Nearest(f.list.Headings, name)
 	switch {
-	case !found && !likeColumn().MatchString(name):
+	case !found && !columnLike().MatchString(name):
 		f.warnOfNearHeading(b, name)
-		return f.keep(b)
+		return f.keepLiteral(b)
 	case b.doubled():
 		return "{" + b.inside() + "}", nil
 	case found:
 		f.namesHeading = f.namesHeading || strings.Trim(name, "0123456789") != ""
 		f.warn(f.list.NumberWarning(name, strings.TrimPrefix(b.inside(), name)))
 		if part != nil {
-			return "${" + task.PartVar(column, part.ofColumn) + "}", nil
+			return "${" + task.PartVar(column, part.columnPart) + "}", nil
 		}
 		return "${" + task.ColumnVar(column) + "}", nil
 	case near == "" && b.inProgram():
@@ -190,30 +191,31 @@ func (f *filler) cell(b braces) (string, error) {
 	return "", fmt.Errorf("the table has no column %s. It has %s. To keep the braces, write {%s}", names.Quote(name), f.headings(), b.text())
 }
 
-// warnOfNearHeading warns of a text that stays, although it is nearly a heading. An error would stop lines that mean the text.
-func (f *filler) warnOfNearHeading(b braces, name string) {
+// warnOfNearHeading warns of a braced text that is left as it is but resembles a heading. An error would break commands that mean the
+// literal text.
+func (f *translator) warnOfNearHeading(b braces, name string) {
 	warning := f.list.NearWarning(name, strings.TrimPrefix(b.inside(), name))
 	if warning != "" && !b.doubled() && !b.inProgram() {
 		f.warn(warning)
 	}
 }
 
-func (f *filler) warn(warning string) {
+func (f *translator) warn(warning string) {
 	if warning != "" && !slices.Contains(f.warnings, warning) {
 		f.warnings = append(f.warnings, warning)
 	}
 }
 
-// keep returns a text in braces that is not a placeholder as it is. It refuses those of GNU parallel: "mv {} {..}.bak" would give all files
-// the same name.
-func (f *filler) keep(b braces) (string, error) {
+// keepLiteral returns a braced text that is not a placeholder unchanged, and remembers it for notes if it looks like one. It rejects GNU
+// parallel's other placeholders: "mv {} {..}.bak" would give all files the same name.
+func (f *translator) keepLiteral(b braces) (string, error) {
 	name, _ := cutPart(b.inside())
 	isNumber := strings.Trim(name, "0123456789") == ""
 	switch {
 	case b.doubled():
-	case ofParallel().MatchString(b.inside()) && !b.inProgram():
+	case parallelOnly().MatchString(b.inside()) && !b.inProgram():
 		return "", fmt.Errorf("%s is not a placeholder of lanjobs, which has {} {.} {/} {//} {/.} {#} {+}, and {NAME} {2} {2.} for a table. To pass it on as text: --set env.TEXT='%[1]s', and '${TEXT}' in the command", b.text())
-	case !likeColumn().MatchString(name) && !likeParallel().MatchString(b.inside()), b.inProgram():
+	case !columnLike().MatchString(name) && !parallelLike().MatchString(b.inside()), b.inProgram():
 	case isNumber && b.from > 0 && !b.follows(` "'/=-_`):
 		f.keptInWord = append(f.keptInWord, b.text())
 	default:
@@ -223,19 +225,19 @@ func (f *filler) keep(b braces) (string, error) {
 }
 
 // headings lists the placeholders of a table.
-func (f *filler) headings() string { return wording.FirstFew(f.list.Placeholders(), 12, " ") }
+func (f *translator) headings() string { return wording.FirstFew(f.list.Placeholders(), 12, " ") }
 
-// noteHeadingsIn notes whether a pattern of --files names a heading. Package jobfile replaces these placeholders, because only the disk tells
-// them from braces in a name.
-func (f *filler) noteHeadingsIn(patterns []string) {
-	trial := &filler{list: f.list, warnings: f.warnings}
+// scanFilePatterns records whether the --files patterns name a heading, and their warnings. It does not translate them: package jobfile
+// does, because only the disk can tell a placeholder from braces in a file name.
+func (f *translator) scanFilePatterns(patterns []string) {
+	trial := &translator{list: f.list, warnings: f.warnings}
 	_, _ = trial.replace(patterns) // package jobfile reports what is wrong
 	f.namesHeading = f.namesHeading || trial.namesHeading
 	f.warnings = trial.warnings
 }
 
 // notes returns what the person should know about the placeholders that have been replaced so far.
-func (f *filler) notes() (notes []string) {
+func (f *translator) notes() (notes []string) {
 	if len(f.kept) > 0 {
 		notes = append(notes, fmt.Sprintf("%s is not a placeholder here, and stays as it is. The item is {}; columns need --csv.", f.kept[0]))
 	}

@@ -9,7 +9,7 @@ import (
 	"lanjobs/task/spec/itemlist"
 )
 
-// typed is the part of a line before "--", with the list that it has read.
+// typed holds the flags before "--", and the list that they have read.
 type typed struct {
 	request.Request
 	list list
@@ -28,9 +28,9 @@ func kindsOfLists(t *testing.T) (files, lines, batches, rows typed) {
 }
 
 // command returns the command of the job file, and the notes. Words are divided by ¦.
-func (l typed) command(line string) (string, []string, error) {
-	l.Command = strings.Split(line, "¦")
-	f, notes, err := newFile(&l.Request, &l.list, &surroundings{})
+func (l typed) command(args string) (string, []string, error) {
+	l.Command = strings.Split(args, "¦")
+	f, notes, err := newJobFile(&l.Request, &l.list, &environment{})
 	if err != nil {
 		return "", nil, err
 	}
@@ -41,7 +41,7 @@ func TestPlaceholders(t *testing.T) {
 	files, lines, batches, rows := kindsOfLists(t)
 	for _, c := range []struct {
 		list       typed
-		line, want string // @ stands for LANJOBS_ITEM
+		args, want string // @ stands for LANJOBS_ITEM
 	}{
 		{files, "x¦{.}¦{{}}¦{lr}", "x¦${@_DIR}/${@_STEM}¦{${@}}¦{lr}"},
 		{files, "sh¦-c¦x {}", "sh¦-c¦x ${@}"},
@@ -70,9 +70,9 @@ func TestPlaceholders(t *testing.T) {
 		{rows, "x¦{nmae/}", "Did you mean {name}?"},
 	} {
 		expand := strings.NewReplacer("@", "LANJOBS_ITEM").Replace
-		got, _, err := c.list.command(expand(c.line))
+		got, _, err := c.list.command(expand(c.args))
 		if err == nil && got != expand(c.want) || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %s, %v", c.line, got, err)
+			t.Errorf("%s: %s, %v", c.args, got, err)
 		}
 	}
 }
@@ -82,9 +82,9 @@ func TestOtherPlaceholdersOfParallelAreRefused(t *testing.T) {
 	for _, text := range []string{"{..}", "{...}", "{/..}", "{/...}", "{+/}", "{+.}", "{+..}", "{%}", "{##}", "{0#}", "{0%}", "{1..}", "{-1}", "{-1.}", "{9.}",
 		"{%.log}", "{:-x}", "{^^}", "{= s/a/b/ =}", "{=1 s/a{2}/b/ =}", "{1=$_++=}"} {
 		for _, list := range []typed{files, lines, batches, rows} {
-			for _, line := range []string{"mv¦a¦" + text + ".bak", "sh¦-c¦mv a " + text + ".bak"} {
-				if got, _, err := list.command(line); err == nil {
-					t.Errorf("--%s %s is accepted: %s", list.List.Repeat, line, got)
+			for _, args := range []string{"mv¦a¦" + text + ".bak", "sh¦-c¦mv a " + text + ".bak"} {
+				if got, _, err := list.command(args); err == nil {
+					t.Errorf("--%s %s is accepted: %s", list.List.Repeat, args, got)
 				}
 			}
 		}
@@ -95,7 +95,7 @@ func TestNotesAboutPlaceholders(t *testing.T) {
 	_, lines, _, rows := kindsOfLists(t)
 	for _, c := range []struct {
 		list       typed
-		line, want string
+		args, want string
 	}{
 		{lines, "echo¦{1}", "{1}"},
 		{lines, "mv¦{}¦{1}.bak", "{1}"},
@@ -109,9 +109,9 @@ func TestNotesAboutPlaceholders(t *testing.T) {
 		{lines, "curl¦-w¦%{http_code}¦{}", ""},
 		{rows, "echo¦{1}¦{name/}", ""},
 	} {
-		_, notes, err := c.list.command(c.line)
+		_, notes, err := c.list.command(c.args)
 		if got := strings.Join(notes, "\n"); err != nil || !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
-			t.Errorf("%s: %q, %v", c.line, got, err)
+			t.Errorf("%s: %q, %v", c.args, got, err)
 		}
 	}
 }
@@ -132,7 +132,7 @@ func TestMisleadingNumberKeepsItsColumnAndWarnsOnce(t *testing.T) {
 	} {
 		req := &request.Request{List: request.List{Repeat: request.EachRow, Sources: []string{request.Stdin}}}
 		req.Command, req.Files.Patterns, req.Results.Required = append([]string{"echo"}, c.command...), c.files, c.results
-		f, _, err := newFile(req, &list{List: *table}, &surroundings{})
+		f, _, err := newJobFile(req, &list{List: *table}, &environment{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -147,7 +147,7 @@ func TestTextThatIsNearlyAHeadingStaysAndWarns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line, want := range map[string]string{ // the placeholder to write
+	for args, want := range map[string]string{ // the placeholder to write
 		"echo¦{销售额(元)}¦{销售额(元)}":       "{销售额（元）}",
 		"echo¦{销售额（万元）}":               "{销售额（元）}",
 		"echo¦{销售额(元)/.}":              "{销售额（元）/.}",
@@ -165,19 +165,19 @@ func TestTextThatIsNearlyAHeadingStaysAndWarns(t *testing.T) {
 		"sh¦-c¦{ name; }; ${name%x}":   "",
 	} {
 		req := &request.Request{List: request.List{Repeat: request.EachRow, Sources: []string{request.Stdin}}}
-		words := strings.Split(line, "¦")
+		words := strings.Split(args, "¦")
 		req.Command = append(words, "{name}")
-		f, _, err := newFile(req, &list{List: *table}, &surroundings{})
+		f, _, err := newJobFile(req, &list{List: *table}, &environment{})
 		if err != nil {
-			t.Fatalf("%s: %v", line, err)
+			t.Fatalf("%s: %v", args, err)
 		}
-		if got := strings.Join(f.Command[:len(words)], "¦"); got != line {
-			t.Errorf("%s has become %s", line, got)
+		if got := strings.Join(f.Command[:len(words)], "¦"); got != args {
+			t.Errorf("%s has become %s", args, got)
 		}
 		_, proposed, _ := strings.Cut(strings.Join(f.warnings, "\n"), ", write ")
 		unquoted := strings.Trim(proposed, `'".`)
 		if unquoted != want {
-			t.Errorf("%s: the warnings are %q", line, f.warnings)
+			t.Errorf("%s: the warnings are %q", args, f.warnings)
 		}
 	}
 }

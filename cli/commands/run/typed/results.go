@@ -25,17 +25,17 @@ import (
 
 // This file works out which result files belong to which item.
 
-// stage returns as much of the job's stage as the variables of an item depend on.
-func (f *file) stage(l *list) *task.StageSpec {
+// partialStage returns a StageSpec with just the fields needed to expand an item's variables.
+func (f *jobFile) partialStage(l *list) *task.StageSpec {
 	st := &task.StageSpec{Items: l.Items, Columns: l.Columns, Size: f.Shards.Size, Command: f.Command, Results: slices.Concat(f.Results, f.OptionalResults)}
 	st.NewVars = st.PartVarsIn(st.Texts()...)
 	return st
 }
 
-// resultsOfOneItem returns patterns with the variables of an item, which match the results of only that item. For a pattern without such
-// variables, as out/*.mkv, it takes the arguments of the command that name such a file: out/{/.}.mkv. It may find none.
-func (f *file) resultsOfOneItem(l *list, pattern string) (out []string) {
-	known := task.Lookup(f.stage(l).ItemVars(l.Items[0], "/"))
+// perItemPatterns turns a result pattern into patterns with item variables, which match the results of a single item. If pattern has no
+// such variable, as in out/*.mkv, it returns the command's arguments that have one and match it, such as out/{/.}.mkv. There may be none.
+func (f *jobFile) perItemPatterns(l *list, pattern string) (out []string) {
+	known := task.Lookup(f.partialStage(l).ItemVars(l.Items[0], "/"))
 	namesItem := func(text string) bool {
 		vars := task.VarsIn(text)
 		return len(vars) > 0 && !slices.ContainsFunc(vars, func(name string) bool { _, ok := known(name); return !ok })
@@ -60,15 +60,15 @@ func (f *file) resultsOfOneItem(l *list, pattern string) (out []string) {
 
 var unbracedItemVar = lazy.Regexp(`\$(LANJOBS_ITEM\w*)`)
 
-// ResultsOfItem is resultsOfOneItem for the stage of any job file. sample is one of its items.
+// ResultsOfItem returns the per-item patterns for a result pattern of any stage (see perItemPatterns). sample is any item of the stage.
 func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
 	script := strings.ReplaceAll(unbracedItemVar().ReplaceAllString(st.Run, "$${$1}"), `"`, "")
-	f := &file{Command: slices.Concat(st.Command, mentions.Tokens(script))}
-	return f.resultsOfOneItem(&list{Items: []string{sample}}, pattern)
+	f := &jobFile{Command: slices.Concat(st.Command, mentions.Tokens(script))}
+	return f.perItemPatterns(&list{Items: []string{sample}}, pattern)
 }
 
-// patternFor fills an item into a pattern of resultsOfOneItem.
-func patternFor(st *task.StageSpec, pattern, item string) string {
+// fillPattern expands the item variables in a pattern from perItemPatterns, and escapes their values.
+func fillPattern(st *task.StageSpec, pattern, item string) string {
 	value := task.Lookup(st.ItemVars(item, "/"))
 	pattern, _ = task.ExpandVars(pattern, 4*task.MaxFileName, func(name string) (string, bool) {
 		text, known := value(name)
@@ -77,8 +77,9 @@ func patternFor(st *task.StageSpec, pattern, item string) string {
 	return path.Clean(pattern)
 }
 
-// skipExisting removes the items from a list whose results are all in a folder, and those that are such results. It returns loader.ErrNothingLeft if none is left.
-func skipExisting(ctx context.Context, c *command.Call, f *file, l *list, into string) error {
+// skipExisting implements --skip-existing. It removes from l the items whose results all exist in the folder into, and the items that are
+// themselves results of other items. It returns loader.ErrNothingLeft if no item remains.
+func skipExisting(ctx context.Context, c *command.Call, f *jobFile, l *list, into string) error {
 	if len(l.Items) == 0 {
 		return c.Usage("--skip-existing cannot look for results, because only a machine of the cluster can list the files in %s.", f.Workdir)
 	}
@@ -88,7 +89,7 @@ func skipExisting(ctx context.Context, c *command.Call, f *file, l *list, into s
 	}
 	var patterns []string
 	for _, pattern := range required {
-		own := f.resultsOfOneItem(l, pattern)
+		own := f.perItemPatterns(l, pattern)
 		if len(own) == 0 {
 			return c.Usage("--skip-existing cannot tell which item makes which file of %s. Put the item into the pattern, as in: --results 'out/{/.}.txt'", names.Quote(pattern))
 		}
@@ -96,8 +97,8 @@ func skipExisting(ctx context.Context, c *command.Call, f *file, l *list, into s
 	}
 	var left, stale, partial []string
 	pathOf := func(name string) string { return filepath.Clean(c.Input.Path(name)) }
-	finder, isResult := NewFinder(into, f.stage(l), patterns, l.Items, pathOf), map[string]bool{}
-	history, st := transfer.NewHistory(c), f.stage(l)
+	finder, isResult := NewFinder(into, f.partialStage(l), patterns, l.Items, pathOf), map[string]bool{}
+	history, st := transfer.NewHistory(c), f.partialStage(l)
 	finder.HasMade = func(item, rival, result string) bool {
 		evidenceFor := func(item string) transfer.Evidence {
 			return history.EvidenceOf(ctx, result, pathOf(item), transfer.RowOf(st, item))
@@ -156,8 +157,8 @@ func skipExisting(ctx context.Context, c *command.Call, f *file, l *list, into s
 	return nil
 }
 
-// oldestResult reports whether each pattern has found a file other than the item itself, and returns the earliest date of these files. It adds
-// their paths to isResult.
+// oldestResult returns the earliest modification time of the found files, and whether every pattern has matched a file other than the item
+// itself. It adds those files to isResult.
 func oldestResult(dir, item string, found [][]string, isResult map[string]bool) (oldest time.Time, done bool) {
 	done = true
 	for _, names := range found {
@@ -178,21 +179,21 @@ func oldestResult(dir, item string, found [][]string, isResult map[string]bool) 
 	return oldest, done
 }
 
-// inLine turns the variables of a pattern back into placeholders.
-var inLine = strings.NewReplacer(itemVar, "{}", shardVar, "{#}", "${LANJOBS_ITEM_DIR}/${LANJOBS_ITEM_STEM}", "{.}", "${LANJOBS_ITEM_ROOT}", "{.}",
+// toPlaceholders turns the variables of a pattern back into placeholders.
+var toPlaceholders = strings.NewReplacer(itemVar, "{}", shardVar, "{#}", "${LANJOBS_ITEM_DIR}/${LANJOBS_ITEM_STEM}", "{.}", "${LANJOBS_ITEM_ROOT}", "{.}",
 	"${LANJOBS_ITEM_STEM}", "{/.}", "${LANJOBS_ITEM_NAME}", "{/}", "${LANJOBS_ITEM_DIR}", "{//}")
 
 // checkResults returns an error if two items would make a result of the same name.
-func (f *file) checkResults(dir fs.FS, l *list) error {
+func (f *jobFile) checkResults(dir fs.FS, l *list) error {
 	if len(l.Items) == 0 {
 		return nil
 	}
-	st := f.stage(l)
+	st := f.partialStage(l)
 	for _, pattern := range f.Results {
-		for _, own := range f.resultsOfOneItem(l, pattern) {
+		for _, own := range f.perItemPatterns(l, pattern) {
 			if clash := jobfile.FindClash(dir, st, own); clash != nil {
 				return fmt.Errorf("%s and %s would both make the result %s. In the command and in --results, write %s instead of %s",
-					task.ShowFile(clash.First), task.ShowFile(clash.Second), task.ShowFile(clash.Name), inLine.Replace(clash.Fix), inLine.Replace(own))
+					task.ShowFile(clash.First), task.ShowFile(clash.Second), task.ShowFile(clash.Name), toPlaceholders.Replace(clash.Fix), toPlaceholders.Replace(own))
 			}
 		}
 	}

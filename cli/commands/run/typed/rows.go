@@ -12,7 +12,7 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// Rows describes a line with --sync whose items are no files: the rows of --csv, the lines of --lines, or a single command.
+// Rows describes a --sync command whose items are not files: the rows of --csv, the lines of --lines, or a single command.
 type Rows struct {
 	List     string   // the value of --csv or --lines; "" for a single command
 	Columns  []string // none unless it is a table
@@ -21,17 +21,18 @@ type Rows struct {
 	// Workdir is where the command runs, in a form that stays the same when the current folder moves.
 	Workdir string
 	Folder  string // the same as a path, if the command runs in a folder of this machine
-	// Names are the words of the command that may name files. OwnNames are those that have a variable of the item.
+	// Names are the command's words that may be paths, and are the same for every row. OwnNames are those that may be paths once a row's cells
+	// are filled in.
 	Names, OwnNames []string
-	InHome          []string // the words that begin with ~/ or $HOME/, in the first form
+	InHome          []string // the words that begin with ~/ or $HOME/, normalized to ~/
 
-	// OtherCopy is set if the line names its machines, and each of them is known to have other files than these.
+	// OtherCopy is set if the request selects its machines, and all of them are known to have different files from this machine.
 	OtherCopy *OtherCopy
 
-	results map[string][]string // by pattern
+	results map[string][]string // the per-item patterns for each result pattern
 }
 
-func newRows(req *request.Request, l *list, f *file) *Rows {
+func newRows(req *request.Request, l *list, f *jobFile) *Rows {
 	r := &Rows{Columns: l.Columns, Headings: l.KeptHeadings(), results: map[string][]string{}}
 	switch {
 	case req.InCurrentFolder():
@@ -45,7 +46,7 @@ func newRows(req *request.Request, l *list, f *file) *Rows {
 	command := req.Command
 	if req.List.Repeat.HasList() {
 		r.List = req.List.Sources[0]
-		command, _ = (&filler{list: l}).command(req.Command, false) // newFile has reported any error, but has quoted the items
+		command, _ = (&translator{list: l}).command(req.Command, false) // newJobFile has reported any error, but has quoted the items
 		r.OwnNames = []string{itemVar}
 	}
 	if l.isTable() {
@@ -60,6 +61,7 @@ func newRows(req *request.Request, l *list, f *file) *Rows {
 	return r
 }
 
+// addName files a word of the command under Script, InHome, Names or OwnNames, as far as it fits them.
 func (r *Rows) addName(name, program string) {
 	if r.Script == "" && shell.LooksLikeScript(name) {
 		r.Script = name
@@ -71,7 +73,7 @@ func (r *Rows) addName(name, program string) {
 	}
 	vars := task.VarsIn(name)
 	isOfMachine := func(variable string) bool { return !task.IsItemVar(variable) }
-	isInstalled := name == program && isOfSystem(name)
+	isInstalled := name == program && isSystemPath(name)
 	switch {
 	case isInstalled, slices.ContainsFunc(vars, isOfMachine), strings.ContainsAny(name, "|<>"):
 	case len(vars) == 0:
@@ -81,30 +83,30 @@ func (r *Rows) addName(name, program string) {
 	}
 }
 
-func (r *Rows) addResult(pattern string, l *list, f *file) {
+func (r *Rows) addResult(pattern string, l *list, f *jobFile) {
 	isLiteral := !glob.HasWildcard(pattern) && len(task.VarsIn(pattern)) == 0
 	switch {
 	case r.List != "":
-		r.results[pattern] = f.resultsOfOneItem(l, pattern)
+		r.results[pattern] = f.perItemPatterns(l, pattern)
 	case isLiteral: // a wildcard may match the inputs too
 		r.results[pattern] = []string{pattern}
 	}
 }
 
-// ResultsOf is ResultsOfItem for rows.
+// ResultsOf returns the patterns that match a single row's share of a result pattern.
 func (r *Rows) ResultsOf(pattern string) []string { return r.results[pattern] }
 
-// isOfSystem reports whether a path leads to a machine's own programs or settings.
-func isOfSystem(name string) bool {
+// isSystemPath reports whether name is an absolute path in one of the systemFolders.
+func isSystemPath(name string) bool {
 	top, _, _ := strings.Cut(strings.TrimPrefix(filepath.ToSlash(name[len(filepath.VolumeName(name)):]), "/"), "/")
 	return filepath.IsAbs(name) && slices.Contains(systemFolders, top)
 }
 
-// AbsoluteNamesIn returns the absolute paths that the command of a stage names, but for its program and the system's files.
+// AbsoluteNamesIn returns the absolute paths in a stage's command, except for the program itself and system paths.
 func AbsoluteNamesIn(st *task.StageSpec) []string {
 	words := st.Command
 	if len(words) == 0 {
 		words = []string{"sh", st.Run}
 	}
-	return slices.DeleteFunc(mentions.NamesIn(words), func(name string) bool { return !filepath.IsAbs(name) || name == words[0] || isOfSystem(name) })
+	return slices.DeleteFunc(mentions.NamesIn(words), func(name string) bool { return !filepath.IsAbs(name) || name == words[0] || isSystemPath(name) })
 }

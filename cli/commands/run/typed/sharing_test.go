@@ -15,13 +15,13 @@ func TestANewLimitKeepsTheSharingMachinesUnlessOneHasStoppedSharing(t *testing.T
 		want []string
 	}{
 		{pc: unknownFolder, home: "nas", want: stored},
-		{pc: ownFolder, home: "nas", want: found},
+		{pc: separateFolder, home: "nas", want: found},
 		{pc: noFolder, home: "nas", want: found},
 		{pc: unknownFolder, home: "mini", want: found},
 	} {
-		s := &surroundings{machines: []machine{{name: "pc", folder: c.pc}, {name: "laptop", folder: ownFolder}}}
+		env := &environment{machines: []machine{{name: "pc", folder: c.pc}, {name: "laptop", folder: separateFolder}}}
 		now := &task.SameFiles{Home: c.home, Sharing: found}
-		s.keepSharing(&task.SameFiles{Home: "nas", Sharing: stored}, now)
+		env.keepSharing(&task.SameFiles{Home: "nas", Sharing: stored}, now)
 		if !slices.Equal(now.Sharing, c.want) {
 			t.Errorf("%+v: the list is %v", c, now.Sharing)
 		}

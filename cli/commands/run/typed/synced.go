@@ -15,36 +15,36 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// A line that names its machines means their files. But the record of --sync compares those of this machine, so it must not get the
-// answers of other copies. This file finds out whether the machines have the same files.
+// A command that selects its machines uses their files. But --sync detects changes in this machine's files, so it must not cache output
+// that came from different copies. This file checks whether the machines have the same files.
 
-// OtherCopy is a machine that has other files than this one.
+// OtherCopy names a machine, and its files that differ from this machine's.
 type OtherCopy struct {
 	Machine string
 	Files   []string
 }
 
-// comparesForRecord reports whether a line with --sync has machines that may read their own files.
-func comparesForRecord(req *request.Request) bool { return req.SyncsRows() && req.NamesMachines() }
+// syncsOnNamedMachines reports whether a --sync request with rows selects its machines, which may then read their own copies of the files.
+func syncsOnNamedMachines(req *request.Request) bool { return req.SyncsRows() && req.NamesMachines() }
 
-// compareCopies asks the named machines for the files that a job would require of them. It returns a machine's copy if each has another one.
-// If the machines agree with each other, the job need not require what they have compared: it runs as it does without --sync, and its tasks
-// may write to those files. Otherwise placement.same_files keeps it on those that have this machine's files.
-func (f *file) compareCopies(ctx context.Context, c *command.Call, folder string, l *list, s *surroundings) *OtherCopy {
-	if len(f.Placement.SameFiles) == 0 || len(s.named(sameFolder)) > 0 {
+// compareCopies compares the files in placement.same_files with the selected machines' copies. If every machine differs, it drops that
+// requirement and returns the first difference. If every machine matches, it drops the files that it has compared, so that tasks may
+// modify them. Otherwise the requirement stays, and keeps the job on the matching machines.
+func (f *jobFile) compareCopies(ctx context.Context, c *command.Call, folder string, l *list, env *environment) *OtherCopy {
+	if len(f.Placement.SameFiles) == 0 || len(env.machinesWith(sharedFolder)) > 0 {
 		return nil
 	}
 	files, areAll := f.filesToSurvey(folder, l)
-	query := &task.SurveyQuery{Files: files, Trees: task.Map(treesOf(folder, s.files), path.Dir)}
+	query := &task.SurveyQuery{Files: files, Trees: task.Map(treesToCompare(folder, env.files), path.Dir)}
 	here := listed.Survey(folder, query)
 	var others []*OtherCopy
 	equal := 0
-	machines := s.all()
-	ask(ctx, c, machines, apitype.PathBody{Path: folder, Survey: query}, func(m *machine, has apitype.PathView) {
+	machines := env.allMachines()
+	probe(ctx, c, machines, apitype.PathBody{Path: folder, Survey: query}, func(m *machine, has apitype.PathView) {
 		there := cmp.Or(has.Survey, &task.Survey{})
-		names := slices.Concat(differing(here.Files, there.Files), otherScripts(here, there))
+		names := slices.Concat(differing(here.Files, there.Files), differingScripts(here, there))
 		switch {
-		case has.Exists && has.Survey == nil: // it does not say
+		case has.Exists && has.Survey == nil: // the machine sent no survey
 		case len(names) > 0:
 			others = append(others, &OtherCopy{m.name, names})
 		default:
@@ -61,8 +61,9 @@ func (f *file) compareCopies(ctx context.Context, c *command.Call, folder string
 	return nil
 }
 
-// otherScripts returns the scripts beside the named files that two machines have with different content. The command may import them.
-func otherScripts(here, there *task.Survey) (names []string) {
+// differingScripts returns the scripts in the surveyed trees that both machines have, with different contents. The command may import
+// them.
+func differingScripts(here, there *task.Survey) (names []string) {
 	theirs := task.Lookup(there.InTrees)
 	for _, file := range here.InTrees {
 		fingerprint, isThere := theirs(file.Name)
@@ -73,9 +74,9 @@ func otherScripts(here, there *task.Survey) (names []string) {
 	return names
 }
 
-// filesToSurvey returns as many of the files of placement.same_files as one survey takes, and whether these are all.
-func (f *file) filesToSurvey(folder string, l *list) (files []string, areAll bool) {
-	st := f.stage(l)
+// filesToSurvey expands placement.same_files to as many local files as fit in one survey, and reports whether all did fit.
+func (f *jobFile) filesToSurvey(folder string, l *list) (files []string, areAll bool) {
+	st := f.partialStage(l)
 	files = slices.DeleteFunc(slices.Clone(f.Placement.SameFiles), usesItem)
 	ofItems := slices.DeleteFunc(slices.Clone(f.Placement.SameFiles), func(name string) bool { return !usesItem(name) })
 	for _, item := range l.Items[:min(len(l.Items), maxSurveyedRows)] {

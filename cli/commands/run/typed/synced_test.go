@@ -42,13 +42,13 @@ func TestSyncRequiresOnlyTheFilesThatItHasNotCompared(t *testing.T) {
 		}
 	}
 	c := &command.Call{API: &client.Client{Conn: equalCopies{}, Clock: sysclock.New()}}
-	s := &surroundings{machines: []machine{{id: "n1", name: "nas", folder: ownFolder}}}
+	env := &environment{machines: []machine{{id: "n1", name: "nas", folder: separateFolder}}}
 	for rows, want := range map[int][]string{maxSurveyedRows: nil, maxSurveyedRows + 1: {itemVar}} {
 		l := &list{}
 		l.Items = slices.Repeat([]string{"a.txt"}, rows)
-		f := &file{}
+		f := &jobFile{}
 		f.Placement.SameFiles = []string{"work.py", itemVar}
-		other := f.compareCopies(t.Context(), c, folder, l, s)
+		other := f.compareCopies(t.Context(), c, folder, l, env)
 		if other != nil || !slices.Equal(f.Placement.SameFiles, want) {
 			t.Errorf("%d rows: the job requires %q, want %q; other copy: %v", rows, f.Placement.SameFiles, want, other)
 		}

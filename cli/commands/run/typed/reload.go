@@ -22,45 +22,45 @@ func ListOf(st *task.StageSpec) *itemlist.List {
 	return l.forLoader()
 }
 
-// Reload says why a job is loaded again.
-type Reload int
+// ReloadPurpose is the purpose of a call to ReloadJob.
+type ReloadPurpose int
 
-// The values of Reload.
+// The values of ReloadPurpose.
 const (
-	ToCompare      Reload = iota // the caller only wants to know what has changed
-	ToUpdate                     // it updates the job
-	ToChangeLimits               // it updates a limit, which takes effect only if nothing else changes
+	ToCompare      ReloadPurpose = iota // the caller only wants to know what has changed
+	ToUpdate                            // the caller updates the job
+	ToChangeLimits                      // the caller updates a limit, which takes effect only if nothing else changes
 )
 
-// Again loads the job file of a typed command again, with the files as they are now. The job keeps its list: that may have come from a
-// pipe, and a pattern may match the job's results by now.
-func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Options, why Reload) (jobfile.Job, error) {
+// ReloadJob reloads the stored job file of a typed command against the files as they are now. The job keeps its list, which may have come from
+// a pipe, or from a pattern that now matches the job's own results.
+func ReloadJob(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Options, why ReloadPurpose) (jobfile.Job, error) {
 	updates := why != ToCompare
-	st, s := &old.Stages[len(old.Stages)-1], &surroundings{}
-	if err := s.findMachines(ctx, c, st.Require); err != nil {
+	st, env := &old.Stages[len(old.Stages)-1], &environment{}
+	if err := env.findMachines(ctx, c, st.Require); err != nil {
 		return jobfile.Job{}, err
 	}
-	if updates && listed.Compares(st) && filepath.IsAbs(folderOf(st)) {
-		s.compareFolders(ctx, c, folderOf(st), st.WorkdirIsCallers)
-		s.sayUnanswered(c)
+	if updates && listed.Compares(st) && filepath.IsAbs(workdirPath(st)) {
+		env.probeFolder(ctx, c, workdirPath(st), st.WorkdirIsCallers)
+		env.noteUnanswered(c)
 	}
 	load.List = listWithHeadings(ctx, c, old, st)
 	file := origin.Of(old).File()
 	if listed.Has(st.Env) && !strings.Contains(file, "same_files") && updates { // the job file of an earlier version does not say that it compares files
 		load.Set["placement.same_files"] = listed.ItemAlone
 	}
-	job, err := loadText(c, []byte(file), s.loadOptions(load))
+	job, err := loadText(c, []byte(file), env.loadOptions(load))
 	if err != nil {
 		return job, err
 	}
-	inputOf(st).attach(job.Spec)
+	savedStdinOf(st).addTo(job.Spec)
 	now := &job.Spec.Stages[len(job.Spec.Stages)-1]
-	if now.Workdir == st.Workdir { // a share may have gone since the submit, so a new look would not find it
+	if now.Workdir == st.Workdir { // keep the mounts seen at submit: a share may be unmounted right now
 		now.WorkdirMounts = st.WorkdirMounts
 		now.WorkdirIsCallers = st.WorkdirIsCallers
 	}
 	if why == ToChangeLimits {
-		s.keepSharing(st.SameFiles, now.SameFiles)
+		env.keepSharing(st.SameFiles, now.SameFiles)
 	}
 	if listed.Compares(st) && !listed.Compares(now) { // this machine lacks the files, so the earlier fingerprints stay
 		now.SameFiles, now.Paths = st.SameFiles, st.Paths
@@ -69,14 +69,13 @@ func Again(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Op
 	return job, nil
 }
 
-// keepSharing gives an update the job's list of the machines that share its folder. A machine that sleeps or joins is no correction of the job.
-// The new list stays if one of them has answered that it no longer shares the folder, because it would run its own files unchecked.
-func (s *surroundings) keepSharing(old, now *task.SameFiles) {
+// keepSharing copies old.Sharing to now.Sharing, so that a machine that has joined or gone to sleep does not count as a change to the job.
+// It does not if a machine in old.Sharing no longer shares the folder, because that machine would use its own files unchecked.
+func (env *environment) keepSharing(old, now *task.SameFiles) {
 	if old == nil || now == nil || old.Home != now.Home {
 		return
 	}
-	apart := slices.Concat(s.named(ownFolder), s.named(noFolder))
-	hasStoppedSharing := func(name string) bool { return slices.Contains(apart, name) }
+	hasStoppedSharing := func(name string) bool { return slices.Contains(env.notSharing(), name) }
 	if !slices.ContainsFunc(old.Sharing, hasStoppedSharing) {
 		now.Sharing = old.Sharing
 	}
@@ -114,8 +113,9 @@ func readListAgain(ctx context.Context, c *command.Call, old *task.Spec) (name s
 	return name, now
 }
 
-// OtherList says how the file of --lines or --csv differs from the items of a job. It returns "" if it does not, or cannot be read again.
-func OtherList(ctx context.Context, c *command.Call, old *task.Spec) string {
+// DescribeListChange describes how the job's --lines or --csv file now differs from the job's items. It returns "" if they match, or the file
+// cannot be read again.
+func DescribeListChange(ctx context.Context, c *command.Call, old *task.Spec) string {
 	name, now := readListAgain(ctx, c, old)
 	if now == nil {
 		return ""

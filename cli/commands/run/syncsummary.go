@@ -13,10 +13,10 @@ import (
 	"lanjobs/task/text/wording"
 )
 
-// This file writes the closing line of a run with --sync.
+// This file prints the summary at the end of a --sync run.
 
-// nounOf returns what the items of a line are.
-func nounOf(s *series.Series) string {
+// itemNoun returns the word that messages use for an item of the series.
+func itemNoun(s *series.Series) string {
 	switch {
 	case s.Rows == nil:
 		return "file"
@@ -28,30 +28,31 @@ func nounOf(s *series.Series) string {
 	return "row"
 }
 
-// saySummary ends a run. Scripts read its last line. changed has the inputs of all items that have changed during the run.
-func (e *Executor) saySummary(s *series.Series, p *syncer.Plan, sum syncSummary, changed []string) {
+// printSyncSummary prints the doubts and then the counts, which scripts expect on the last line. changed lists the common inputs that
+// changed during the run.
+func (e *Executor) printSyncSummary(s *series.Series, p *syncer.Plan, sum syncSummary, changed []string) {
 	const shownGrown = 20
 	r := e.call.Report
 	if s.Collection != nil && len(p.Grown) > 0 {
 		r.Note("lanjobs: these videos became larger: %s. Keep their originals instead, or raise crf.",
 			wording.FirstFew(task.Map(p.Grown, task.ShowFile), shownGrown, ", "))
 	}
-	e.sayDoubts(s, p.Doubts())
-	e.saySettling(p)
+	e.reportDoubts(s, p.Doubts())
+	e.suggestResolutions(p)
 	outcome := report.Outcome{End: ".", IsWarning: !sum.IsUpToDate()}
 	if s.Collection != nil {
 		outcome.Text = "lanjobs: " + s.Collection.Summary(sum.Summary, len(p.Grown))
 	} else {
-		outcome.Text = fmt.Sprintf("lanjobs: %s up to date%s%s%s%s", wording.Count(sum.Done, nounOf(s)), screen.Optional(" (%d made now)", sum.Made),
+		outcome.Text = fmt.Sprintf("lanjobs: %s up to date%s%s%s%s", wording.Count(sum.Done, itemNoun(s)), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
-		outcome.End += screen.Optional(" %s", caveatOf(s, sum.Summary, changed))
+		outcome.End += screen.Optional(" %s", upToDateCaveat(s, sum.Summary, changed))
 	}
 	r.CountsDelivered()
 	r.Outcome(outcome)
 }
 
-// sayFailures tells why items have failed in this run.
-func (e *Executor) sayFailures(s *series.Series, p *syncer.Plan) {
+// reportFailures prints why each item that failed in this run has failed.
+func (e *Executor) reportFailures(s *series.Series, p *syncer.Plan) {
 	e.call.Report.Failures(task.Map(p.Failures, func(failed syncer.Failure) report.Failure {
 		f, hasRun := s.FailedTasks[failed.Item.Name]
 		if !hasRun { // items with equal causes share a line, so a cause must not repeat the name of its item
@@ -63,38 +64,40 @@ func (e *Executor) sayFailures(s *series.Series, p *syncer.Plan) {
 	}))
 }
 
-// caveatOf returns the sentence that says why "up to date" may not mean what a fresh run would give, or "".
-func caveatOf(s *series.Series, sum syncer.Summary, changed []string) string {
+// upToDateCaveat returns a sentence on why "up to date" results may differ from those of a fresh run, or "".
+func upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
 	c := s.Coverage
 	switch {
 	case s.Rows != nil && s.Rows.OtherCopy != nil && sum.Jobs > 0:
 		other := s.Rows.OtherCopy
-		return fmt.Sprintf("Nothing is recorded, because %s does not have the same %s. To send yours, use --files.", other.Machine, showFew(other.Files))
+		return fmt.Sprintf("Nothing is recorded, because %s does not have the same %s. To send yours, use --files.", other.Machine, formatFileList(other.Files))
 	case len(changed) > 0:
-		return showFew(changed) + " changed during this run, so the results may be out of date."
+		return formatFileList(changed) + " changed during this run, so the results may be out of date."
 	case sum.IsMixed:
 		return "An input changed during this run, so the results may be out of date."
 	case sum.IsOfEarlierRun:
 		return "That was the job of an earlier run, so repeat this to see later edits, or name the inputs with --files."
 	case c.AlwaysRuns && len(c.Untracked) > 0:
-		return "It runs each time, because lanjobs does not compare " + showFew(c.Untracked) + "."
+		return "It runs each time, because lanjobs does not compare " + formatFileList(c.Untracked) + "."
 	case c.AlwaysRuns:
 		return "It runs each time, because it names no input. To name some, use --files."
 	case c.IsPartial:
-		return fmt.Sprintf("Compared only %s%s; send all inputs with --files.", comparedOf(s), screen.Optional(", not %s", showFew(c.Untracked)))
+		return fmt.Sprintf("Compared only %s%s; send all inputs with --files.", describeCompared(s), screen.Optional(", not %s", formatFileList(c.Untracked)))
 	}
-	return screen.Optional("Not compared: %s; send inputs with --files, by their names.", showFew(c.Untracked))
+	return screen.Optional("Not compared: %s; send inputs with --files, by their names.", formatFileList(c.Untracked))
 }
 
-func comparedOf(s *series.Series) string {
-	items := "the " + nounOf(s) + "s"
+// describeCompared lists what --sync has checked for changes, as in "the rows and train.py".
+func describeCompared(s *series.Series) string {
+	items := "the " + itemNoun(s) + "s"
 	if s.IsSingle() {
 		items = "the command"
 	}
-	return items + screen.Optional(" and %s", showFew(s.Coverage.Files))
+	return items + screen.Optional(" and %s", formatFileList(s.Coverage.Files))
 }
 
-func showFew(files []string) string {
+// formatFileList formats the first few of the sorted, distinct names for a message.
+func formatFileList(files []string) string {
 	const shown = 3
 	files = slices.Compact(slices.Sorted(slices.Values(files)))
 	show := func(name string) string {
