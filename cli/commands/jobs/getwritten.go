@@ -38,7 +38,7 @@ func getWritten(ctx context.Context, c *command.Call, j *apitype.JobView, ref ta
 	if !isAnswer && isInTask(c) { // they could end up among that task's results, which viewers may read
 		return reportFetched(ctx, c, j, results)
 	}
-	written := results.OfWritten()
+	written := results.ForWrittenFiles()
 	err := written.Finish(ctx)
 	tellTask(ctx, c, written.Into, task.Map(written.Done, written.NameOf))
 	switch {

@@ -71,7 +71,7 @@ func (s *scheduleBuilder) noteDuplicateSchedule(ctx context.Context, name string
 		return // the submit reports an error, and a schedule that it replaces
 	}
 	what := "this command"
-	at := slices.IndexFunc(all.Items, func(v apitype.ScheduleView) bool { return s.request.IsWorkOf(v.Line) })
+	at := slices.IndexFunc(all.Items, func(v apitype.ScheduleView) bool { return s.request.HasOperandsOf(v.Line) })
 	if at < 0 && s.request.IsGeneratedName(name) {
 		what = "this command with other arguments"
 		at = slices.IndexFunc(all.Items, s.mayBeEarlierVersion)

@@ -35,7 +35,7 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	}
 	e.unanswered = job.Unanswered()
 	e.inputOrder = job.Listed
-	if e.request.StandsIn() { // only its program decides its exit code
+	if e.request.ActsAsProgram() { // only its program decides its exit code
 		job.Spec.Stages[0].Strict = false
 	}
 	if e.scheduleRequest != nil { // people know the work by the name of its schedule
@@ -52,7 +52,7 @@ func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
 		return typed.NewJob(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	}
 	// These requests must clean up after Ctrl-C (the saved stdin, or the marker file in a build's folder), so they are not abandoned midway.
-	if e.request.List.Repeat.HasBlocks() || e.request.StandsIn() {
+	if e.request.List.Repeat.HasBlocks() || e.request.ActsAsProgram() {
 		return load()
 	}
 	return command.Interruptible(ctx, load)

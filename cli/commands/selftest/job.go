@@ -86,7 +86,7 @@ func submit(interruptible context.Context, c *command.Call, machine string) (*jo
 	if err != nil {
 		return nil, err
 	}
-	transfer.Submitted(ctx, c, spec)
+	transfer.ReleaseClaim(ctx, c, spec)
 	return &job{call: c, id: reply.ID, input: input}, nil
 }
 

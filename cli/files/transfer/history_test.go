@@ -16,7 +16,7 @@ func TestWorkLeavesOutEarlierResultsButNoNamedInput(t *testing.T) {
 				st.Files = append(st.Files, task.File{Name: name, Size: 1, Sum: filestore.SumOfText(text)})
 			}
 		}
-		return WorkOf(&task.Spec{Stages: []task.StageSpec{st}}, SumInSpec)
+		return WorkHash(&task.Spec{Stages: []task.StageSpec{st}}, SumInSpec)
 	}
 	first := workOf("*.txt", map[string]string{"lib.sh": "1", "table.txt": "1"})
 	if workOf("${LANJOBS_ITEM_STEM}.txt", map[string]string{"a.txt": "1", "lib.sh": "1", "table.txt": "1"}) != first {

@@ -38,7 +38,7 @@ func (h *History) deliveredSum(ctx context.Context, path string, job task.JobID)
 	return receipt.Sum
 }
 
-// laterEditSum returns the checksum of the file at path if a later job with the same WorkOf has edited it in place, and the file is
+// laterEditSum returns the checksum of the file at path if a later job with the same WorkHash has edited it in place, and the file is
 // unchanged since. Otherwise it returns "". A repeated --sync starts such a job for the items that r.Job has left unfinished.
 func (r *Results) laterEditSum(ctx context.Context, path string) task.Sum {
 	receipt := r.History.ReceiptAt(path)

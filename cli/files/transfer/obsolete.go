@@ -26,9 +26,9 @@ import (
 // ResultSet is a set of result names, each of a file or a folder.
 type ResultSet map[string]bool
 
-// SoleResults returns the results that exactly one task of the job produces. It leaves out names with a wildcard or a final slash, because
+// ExclusiveResults returns the results that exactly one task of the job produces. It leaves out names with a wildcard or a final slash, because
 // the user collects files from several runs there.
-func SoleResults(spec *task.Spec) ResultSet {
+func ExclusiveResults(spec *task.Spec) ResultSet {
 	producers := map[string]int{}
 	for i := range spec.Stages {
 		st := &spec.Stages[i]
@@ -97,14 +97,14 @@ func (s ResultSet) FolderOf(f task.File) string {
 	return ""
 }
 
-// removeObsolete removes the files that are no longer results from each completely delivered folder of SoleResults. That needs Force or a
-// Step, unless this command has delivered the file itself. It returns an error if a folder remains a mix of two attempts of its task. list
+// removeObsolete removes the files that are no longer results from each completely delivered folder of ExclusiveResults. That needs Force or a
+// BuildStep, unless this command has delivered the file itself. It returns an error if a folder remains a mix of two attempts of its task. list
 // has all results of the selected tasks.
 func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView) (err error) {
 	if r.Sources == nil {
 		return nil
 	}
-	exclusive := SoleResults(r.Sources.spec)
+	exclusive := ExclusiveResults(r.Sources.spec)
 	isListed := map[string]bool{} // folded, because a disk may keep the case of an earlier name
 	for _, v := range list {
 		isListed[syncer.Fold(v.Name)] = true
@@ -187,7 +187,7 @@ func (r *Results) filesIn(folder string, exclusive ResultSet) (files []string) {
 }
 
 // mayRemove reports whether a file is an unchanged result that lanjobs has delivered, and neither a source nor an original edited in place.
-// A Step may only remove a file that it was sent: a parallel step may have delivered the file since.
+// A BuildStep may only remove a file that it was sent: a parallel step may have delivered the file since.
 func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	file := filepath.Join(r.Into, name)
 	made := r.History.Find(ctx, r.Into, name, "")
@@ -201,7 +201,7 @@ func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	return !isEditedOriginal && !r.Sources.isNamed(file)
 }
 
-// remove backs up and removes a file that mayRemove has accepted. A target that was sent to its Step gets no backup.
+// remove backs up and removes a file that mayRemove has accepted. A target that was sent to its BuildStep gets no backup.
 func (r *Results) remove(name string) error {
 	change := replaced.Replacement{Name: name}
 	change.IsDisposable = func(old replaced.Version) bool { return r.Step != nil && r.Sources.hasSent(name, old.Sum) }

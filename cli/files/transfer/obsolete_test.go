@@ -55,7 +55,7 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 
 		r := &Results{Job: "j2", Force: !c.lacksForce}
 		if c.isStep {
-			r.Step = &Step{spec: &task.Spec{}}
+			r.Step = &BuildStep{spec: &task.Spec{}}
 		}
 		if c.keepsNone {
 			r.Expiry = &Expiry{}

@@ -35,7 +35,7 @@ func TestOldReportsAreThoseThatATaskWouldHaveWritten(t *testing.T) {
 		{"missing.xml", 0, nil, ""},
 	} {
 		st := task.StageSpec{Name: "main", Items: []string{"in/a.t", "in/b.t"}, Size: c.size, Reports: []string{c.pattern}, NamedFiles: []string{"pom.xml"}}
-		r := &Results{Into: dir, Sources: CheckedSources(nil, &task.Spec{Stages: []task.StageSpec{st}}, dir)}
+		r := &Results{Into: dir, Sources: SourcesForSync(nil, &task.Spec{Stages: []task.StageSpec{st}}, dir)}
 		job := &apitype.JobView{Stages: []apitype.StageView{{Shards: apitype.Counts{Total: 2}}}}
 		var list []apitype.ResultView
 		for shard, name := range c.written {

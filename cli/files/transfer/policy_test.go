@@ -115,7 +115,7 @@ func (h *home) run(j job) error {
 	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, History: h.history()}
 	spec := &task.Spec{Dir: h.into, Source: j.source, Stages: []task.StageSpec{st}}
 	if j.stepNames != "" {
-		r.Step = NewStep(spec, h.into, h.call.Clock.Wall())
+		r.Step = NewBuildStep(spec, h.into, h.call.Clock.Wall())
 	}
 	r.Sources = WatchSources(h.call, spec, h.into)
 	for i, f := range spec.Stages[0].Files { // as Send does

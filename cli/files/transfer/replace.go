@@ -43,7 +43,7 @@ func (r *Results) commit(a *incoming, part string) error {
 }
 
 // disposablePredicate returns the replaced.Replacement.IsDisposable for a download. The old file needs no backup if it is an earlier
-// report, or a target that was sent to its Step, and if it is unchanged since lanjobs delivered it.
+// report, or a target that was sent to its BuildStep, and if it is unchanged since lanjobs delivered it.
 func (r *Results) disposablePredicate(a *incoming) func(replaced.Version) bool {
 	isReport := a.isReport && a.role != roleSource
 	if a.mayBeIncomplete || !isReport && !a.isTarget {

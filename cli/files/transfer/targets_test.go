@@ -36,7 +36,7 @@ func TestTargetWithTheSameContentGetsItsNewDate(t *testing.T) {
 func TestWrongClockOfAWorkerDoesNotDateATarget(t *testing.T) {
 	begun := time.Unix(1_700_000_000, 0)
 	now, ofInput := begun.Add(10*time.Second), begun.Add(-time.Minute)
-	step := NewStep(&task.Spec{Stages: []task.StageSpec{{Files: []task.File{{Name: "in", Modified: task.DateOf(ofInput)}}}}}, t.TempDir(), begun)
+	step := NewBuildStep(&task.Spec{Stages: []task.StageSpec{{Files: []task.File{{Name: "in", Modified: task.DateOf(ofInput)}}}}}, t.TempDir(), begun)
 	for name, c := range map[string]struct{ left, want time.Time }{
 		"right clock": {begun.Add(time.Second), begun.Add(time.Second)},
 		"slow clock":  {begun.Add(-5 * time.Minute), begun},
@@ -63,7 +63,7 @@ func TestStepGetsItsExistingTargetsAsWritableInputs(t *testing.T) {
 	h.must(os.Chmod(filepath.Join(h.into, "db"), 0o444))
 	st := task.StageSpec{Name: "main", Shards: 1, Results: []string{"db", "named", "site", "empty", "all/", "*.log", "new"}, Files: []task.File{{Name: "named", Mode: 0o644}}}
 	spec := &task.Spec{Dir: t.TempDir(), Stages: []task.StageSpec{st}}
-	NewStep(spec, h.into, time.Time{})
+	NewBuildStep(spec, h.into, time.Time{})
 	files := spec.AllFiles()
 	if got, want := task.Map(files, func(f task.File) string { return f.Name }), []string{"db", "named", "site/index"}; !slices.Equal(got, want) {
 		t.Fatalf("the inputs are %q, want %q", got, want)

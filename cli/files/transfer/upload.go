@@ -129,9 +129,9 @@ func IsReadInPlace(ctx context.Context, c *command.Call, spec *task.Spec, names 
 // claimID identifies this process in its claims. A claim keeps the node from deleting uploaded files before their job is submitted.
 var claimID = sync.OnceValue(rand.Text)
 
-// Submitted releases the claim on the files of a job that is now in the ledger. It uploads again any file that the node has deleted
+// ReleaseClaim releases the claim on the files of a job that is now in the ledger. It uploads again any file that the node has deleted
 // meanwhile.
-func Submitted(ctx context.Context, c *command.Call, spec *task.Spec) {
+func ReleaseClaim(ctx context.Context, c *command.Call, spec *task.Spec) {
 	if len(spec.StoredFiles()) == 0 {
 		return
 	}
@@ -260,7 +260,7 @@ func uploadFrom(ctx context.Context, c *command.Call, f task.File, from int64, r
 	return resp.Body.Close()
 }
 
-// AwaitCopy calls Submitted for each job, waits until its files are replicated to a second machine, and prints whether this machine may
+// AwaitCopy calls ReleaseClaim for each job, waits until its files are replicated to a second machine, and prints whether this machine may
 // sleep.
 func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
@@ -268,7 +268,7 @@ func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 		return
 	}
 	for _, spec := range specs {
-		Submitted(ctx, c, spec)
+		ReleaseClaim(ctx, c, spec)
 	}
 	if v := c.API.Status(ctx); v != nil && len(v.Nodes) == 1 {
 		return

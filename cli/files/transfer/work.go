@@ -15,10 +15,10 @@ import (
 	"lanjobs/task/spec/recipe"
 )
 
-// DigestOf hashes everything that a job's results depend on besides its items: the fields selected by task.ForSync. Manifests store the
+// SpecHash hashes everything that a job's results depend on besides its items: the fields selected by task.ForSync. Manifests store the
 // hash, so the hashed text must keep its order, and a new field must add nothing while it is unset. sumOf returns the checksum of a sent
 // file.
-func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
+func SpecHash(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	var text strings.Builder
 	add := func(kind string, values ...string) { fmt.Fprintf(&text, "%s %q\n", kind, values) }
 	what := spec.Only(task.ForSync)
@@ -53,10 +53,10 @@ func DigestOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	return syncer.Digest(text.String())
 }
 
-// WorkOf hashes what a job does, so that two invocations can be compared, such as one with --sync and one without. Unlike DigestOf, it
+// WorkHash hashes what a job does, so that two invocations can be compared, such as one with --sync and one without. Unlike SpecHash, it
 // ignores the result patterns and what --files . picks up by accident: the item list, earlier results and reports, and the empty file of a
 // > redirection.
-func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
+func WorkHash(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 	if look, isVideo := recipe.LookOfJob(spec); isVideo {
 		return syncer.Digest(look)
 	}
@@ -85,7 +85,7 @@ func WorkOf(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 		st.Results = nil
 		return st
 	})
-	return DigestOf(&bare, sumOf)
+	return SpecHash(&bare, sumOf)
 }
 
 // MatchesForAnyItem reports whether a result or report pattern, expanded for some item, matches name or one of its ancestor folders. A
@@ -112,8 +112,8 @@ func SumInSpec(f task.File) task.Sum {
 	return f.Sum
 }
 
-// RowOf hashes an item that is a line or a table row, regardless of the order of the columns. It returns "" if the item is a file.
-func RowOf(st *task.StageSpec, item string) string {
+// RowHash hashes an item that is a line or a table row, regardless of the order of the columns. It returns "" if the item is a file.
+func RowHash(st *task.StageSpec, item string) string {
 	if len(st.ItemFiles) > 0 || item == "" {
 		return ""
 	}

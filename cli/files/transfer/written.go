@@ -16,8 +16,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// OfWritten returns a Results for the same tasks and folder that downloads their apitype.WrittenFiles instead of their results.
-func (r *Results) OfWritten() *Results {
+// ForWrittenFiles returns a Results for the same tasks and folder that downloads their apitype.WrittenFiles instead of their results.
+func (r *Results) ForWrittenFiles() *Results {
 	return &Results{Call: r.Call, Job: r.Job, Query: r.Query, Into: r.Into, Force: r.Force, Aside: apitype.WrittenFiles,
 		Expiry: r.Expiry, History: r.History, mounts: r.watchedMounts(), separatesFailed: true}
 }
@@ -44,7 +44,7 @@ func (r *Results) isWrittenFileLost(err error) bool {
 // maxShardsInHint keeps a suggested retry short enough for any shell. The next get names the other tasks.
 const maxShardsInHint = 500
 
-// retryLostHint suggests the lanjobs retry that recreates the lost written files of one stage, or returns the zero Step if none is lost. If
+// retryLostHint suggests the lanjobs retry that recreates the lost written files of one stage, or returns an empty hint if none is lost. If
 // the job has failed, the retry also covers the failed tasks that have left files, so that one retry is enough.
 func (r *Results) retryLostHint(ctx context.Context, files []apitype.ResultView, errs []error) report.Step {
 	first := slices.IndexFunc(errs, r.isWrittenFileLost)

@@ -122,7 +122,7 @@ func (l colons) forItems(items []string) string {
 		return report.Step{Kind: report.LongList, Use: report.BehindNames, Command: paste.Words(l.with(flags...)...)}.String()
 	}
 	format := `%s\n`
-	if slices.ContainsFunc(items, request.IsNoLine) {
+	if slices.ContainsFunc(items, request.IsUnsafeAsLine) {
 		format = `%s\0`
 		flags = append(flags, "--null")
 	}
@@ -175,7 +175,7 @@ func (l colons) patternOf(names []string) string {
 	folder, _ := path.Split(names[0])
 	pattern := glob.Escape(folder) + "*" + glob.Escape(path.Ext(names[0]))
 	startsElsewhere := l.request.Folder() != "" && !l.request.InCurrentFolder()
-	if startsElsewhere || strings.ContainsAny(pattern, "$~") || slices.ContainsFunc(names, request.IsNoLine) {
+	if startsElsewhere || strings.ContainsAny(pattern, "$~") || slices.ContainsFunc(names, request.IsUnsafeAsLine) {
 		return ""
 	}
 	found, _ := glob.Files(os.DirFS(l.request.Dir), pattern, new(0)) // a bad pattern matches nothing

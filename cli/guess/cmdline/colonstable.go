@@ -45,7 +45,7 @@ func rowsOf(words []string) [][]string {
 		words = words[end:]
 		last := len(groups) - 1
 		switch {
-		case len(items) == 0, slices.ContainsFunc(items, request.IsNoLine):
+		case len(items) == 0, slices.ContainsFunc(items, request.IsUnsafeAsLine):
 			return nil
 		case marker == ":::":
 			groups = append(groups, task.Map(items, func(item string) []string { return []string{item} }))

@@ -82,7 +82,7 @@ func (a arguments) resultsAt(dir folder, typed ...string) []string {
 	return dir.names(task.Map(typed, func(name string) string { return path.Join(a.last("into"), dir.name(name)) }))
 }
 
-// commandLine returns the line of a command. Its work has what transfer.DigestOf counts: limits and machines do not change a result.
+// commandLine returns the line of a command. Its work has what transfer.SpecHash counts: limits and machines do not change a result.
 func (a arguments) commandLine(dir folder) Line {
 	var sources []string
 	for _, pattern := range a.values("each", "lines", "csv", "shards.files", "shards.lines", "shards.csv") {

@@ -47,14 +47,14 @@ func checkAttach(g flagValues) error {
 // IsAttached reports whether the job stops with the command.
 func (r *Request) IsAttached() bool { return r.Attach != command.Unattached }
 
-// StandsIn reports whether lanjobs acts as the program itself, for a caller such as make (command.AsProgram).
-func (r *Request) StandsIn() bool { return r.Attach == command.AsProgram }
+// ActsAsProgram reports whether lanjobs acts as the program itself, for a caller such as make (command.AsProgram).
+func (r *Request) ActsAsProgram() bool { return r.Attach == command.AsProgram }
 
 // StartsOnce reports whether the job gets on_stop: fail, so that an interrupted task is not restarted. A program with checkpoints is meant
 // to restart.
 func (r *Request) StartsOnce() bool {
 	choosesOther := r.Sets("on_stop", "checkpoint_every", "checkpoint_files") && r.Set["on_stop"] != string(task.OnStopFail)
-	return r.StandsIn() && !choosesOther
+	return r.ActsAsProgram() && !choosesOther
 }
 
 // EndsWithCaller reports whether the job must end if this command is killed. A job with an idempotency key keeps running, because the next

@@ -12,8 +12,8 @@ import (
 	"lanjobs/task/spec/runline"
 )
 
-// ParseShown parses the command line that a schedule displays. hidden has the values of --set that the display leaves out, by key.
-func ParseShown(text string, hidden map[string]string, env Environment) (*Request, error) {
+// ParseCommandLine parses the command line that a schedule displays. hidden has the values of --set that the display leaves out, by key.
+func ParseCommandLine(text string, hidden map[string]string, env Environment) (*Request, error) {
 	words, err := runline.Split(text)
 	if err != nil {
 		return nil, usage("%v", err)
@@ -130,7 +130,7 @@ func (r *Request) HasSameRuns(other *Request) bool {
 	return slices.Equal(r.runFlags(""), other.runFlags("")) && slices.Equal(r.invocation.operands, other.invocation.operands)
 }
 
-// IsWorkOf reports whether a schedule's command line has the same operands as r: the same command or job file.
-func (r *Request) IsWorkOf(shown string) bool {
+// HasOperandsOf reports whether a schedule's command line has the same operands as r: the same command or job file.
+func (r *Request) HasOperandsOf(shown string) bool {
 	return strings.HasSuffix(shown, " "+runline.Join(r.invocation.operands))
 }

@@ -7,7 +7,7 @@ import (
 
 func TestChangeOfAStoredCommandLine(t *testing.T) {
 	const shown = "lanjobs run --schedule 5m --set env.TOKEN --set 'retry={attempts: 2, max: 1h}' --require 'node in (a,b),ssd' --image old -- x --on y"
-	r, err := ParseShown(shown, map[string]string{"env.TOKEN": "secret"}, Environment{Dir: "/work", Getenv: func(string) string { return "of this shell" }})
+	r, err := ParseCommandLine(shown, map[string]string{"env.TOKEN": "secret"}, Environment{Dir: "/work", Getenv: func(string) string { return "of this shell" }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -16,7 +16,7 @@ func TestChangeOfAStoredCommandLine(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "lanjobs run --schedule @daily --set env.TOKEN --require ssd --set image=new --set retry.attempts=5 --set retry.max=1h --on c -- x --on y"
-	if r.ScheduleLine() != want || !slices.Contains(r.Args(), "--set=env.TOKEN=secret") {
-		t.Errorf("%s\n%q", r.ScheduleLine(), r.Args())
+	if r.CommandLine() != want || !slices.Contains(r.Args(), "--set=env.TOKEN=secret") {
+		t.Errorf("%s\n%q", r.CommandLine(), r.Args())
 	}
 }

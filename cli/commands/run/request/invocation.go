@@ -101,8 +101,8 @@ func persistentFlags(flags []task.KV) []task.KV {
 	return slices.DeleteFunc(slices.Clone(flags), func(f task.KV) bool { return slices.Contains(transientFlags, f.Name) })
 }
 
-// ScheduleLine returns the command line that a schedule displays. It leaves out values that may be secrets.
-func (r *Request) ScheduleLine() string {
+// CommandLine returns the command line that a schedule displays. It leaves out values that may be secrets.
+func (r *Request) CommandLine() string {
 	words := strings.Fields(commandPath)
 	for _, f := range persistentFlags(r.invocation.resolvedFlags()) {
 		words = append(words, definition().Show(f)...)

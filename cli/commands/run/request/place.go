@@ -2,8 +2,8 @@ package request
 
 import "lanjobs/cli/terminal/exit"
 
-// MeansOwnFolder reports whether the command may run only in the caller's folder, and not in another machine's folder of the same path.
-func (r *Request) MeansOwnFolder() bool {
+// NeedsCallersFolder reports whether the command may run only in the caller's folder, and not in another machine's folder of the same path.
+func (r *Request) NeedsCallersFolder() bool {
 	meansTheirFolder := r.Place.On != "" || r.List.Repeat == EachMachine
 	return r.Place.Here || r.InCurrentFolder() && !meansTheirFolder
 }

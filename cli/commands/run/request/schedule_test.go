@@ -45,7 +45,7 @@ func TestNamesAndArgumentsOfSchedulesNeverChange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := []string{r.ScheduleName("mini"), r.ScheduleLine(), strings.Join(each.Args(), " ")}
+		got := []string{r.ScheduleName("mini"), r.CommandLine(), strings.Join(each.Args(), " ")}
 		if want := []string{c.name, c.shown, c.stored}; !slices.Equal(got, want) {
 			t.Errorf("%s:\n got %q\nwant %q", c.typed, got, want)
 		}
@@ -64,7 +64,7 @@ func TestAScheduleShowsOnlyValuesThatAreNoSecrets(t *testing.T) {
 		"env.DATABASE=pg://anna:x@nas/a": "env.DATABASE",
 		"stages.a.env={A:~x}":            "stages.a.env",
 	} {
-		got := parseTyped(t, "--schedule 1h --set "+set+" job.yaml").ScheduleLine()
+		got := parseTyped(t, "--schedule 1h --set "+set+" job.yaml").CommandLine()
 		if got != "lanjobs run --schedule 1h --set "+want+" job.yaml" {
 			t.Errorf("--set %s: %s", set, got)
 		}

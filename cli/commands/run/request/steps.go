@@ -48,7 +48,7 @@ func IsLauncher(c *command.Call) bool { return c.Machine.Getenv(origin.Arguments
 // MaxRetyped is how many items or rows a suggested command may list.
 const MaxRetyped = 50
 
-// IsNoLine reports whether an item is blank or has unprintable characters, so that it may not survive being read as a line of text.
-func IsNoLine(item string) bool {
+// IsUnsafeAsLine reports whether an item is blank or has unprintable characters, so that it may not survive being read as a line of text.
+func IsUnsafeAsLine(item string) bool {
 	return strings.TrimSpace(item) == "" || strings.ContainsFunc(item, func(r rune) bool { return !unicode.IsPrint(r) })
 }

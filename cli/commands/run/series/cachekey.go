@@ -72,7 +72,7 @@ func withSharedFiles(spec *task.Spec, edit func([]task.File) []task.File) *task.
 
 // CacheKeyOf hashes the command and the shared files of spec as they are, without filtering. It reads the files whose checksums the spec lacks.
 func CacheKeyOf(ctx context.Context, f *syncer.Folder, spec *task.Spec) (string, error) {
-	return digestWith(ctx, f, spec, transfer.DigestOf)
+	return digestWith(ctx, f, spec, transfer.SpecHash)
 }
 
 // jobDigest returns a digest of a job. It calls sumOf for the checksums of the job's files.

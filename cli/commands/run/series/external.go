@@ -18,7 +18,7 @@ func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) fun
 		if s.Collection != nil {
 			return s.Collection.CacheKey()
 		}
-		cacheKey, _ := digestWith(ctx, f, s.Outline, transfer.WorkOf) // the cache key has already needed these checksums
+		cacheKey, _ := digestWith(ctx, f, s.Outline, transfer.WorkHash) // the cache key has already needed these checksums
 		return cacheKey
 	})
 	sourcesOf := s.sourceFileCache()
@@ -32,7 +32,7 @@ func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) fun
 		if made == nil || made.Work == "" {
 			return nil
 		}
-		isOtherRow := item.Row != nil && made.Row != "" && made.Row != transfer.RowOf(s.Stage(), item.Row.Text)
+		isOtherRow := item.Row != nil && made.Row != "" && made.Row != transfer.RowHash(s.Stage(), item.Row.Text)
 		isStale := made.Work != cacheKey() || isOtherRow || made.ChangeOf(ctx, sourcesOf(item)) == receipts.Changed
 		return &syncer.ExternalResult{Sum: made.Sum, IsStale: isStale, IsInDoubt: made.IsInDoubt}
 	}

@@ -122,7 +122,7 @@ func newJobFile(req *request.Request, l *list, env *environment) (*jobFile, []st
 	if req.List.Repeat.HasList() && l.patterns == nil { // the name of a file stays one word without quotes
 		f.Command = shell.QuoteItems(f.Command)
 	}
-	if req.StandsIn() {
+	if req.ActsAsProgram() {
 		f.makeLiteral(req)
 	}
 	return f, notes, nil

@@ -31,7 +31,7 @@ func (r folderRule) requirement() task.Requirement {
 
 // folderRuleFor returns the request's folderRule, which is the zero value if the command may run in other folders.
 func folderRuleFor(req *request.Request, env *environment) folderRule {
-	if !env.inCluster() || !req.MeansOwnFolder() {
+	if !env.inCluster() || !req.NeedsCallersFolder() {
 		return folderRule{}
 	}
 	proved := env.machinesWith(sharedFolder)

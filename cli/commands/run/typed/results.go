@@ -101,7 +101,7 @@ func skipExisting(ctx context.Context, c *command.Call, f *jobFile, l *list, int
 	history, st := transfer.NewHistory(c), f.partialStage(l)
 	finder.HasMade = func(item, rival, result string) bool {
 		evidenceFor := func(item string) transfer.Evidence {
-			return history.EvidenceOf(ctx, result, pathOf(item), transfer.RowOf(st, item))
+			return history.EvidenceOf(ctx, result, pathOf(item), transfer.RowHash(st, item))
 		}
 		return evidenceFor(item) > evidenceFor(rival)
 	}
