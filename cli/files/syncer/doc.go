@@ -45,7 +45,7 @@
 //	retryCheck    runs again when the jobs have ended; the run fetches the newer successes, or runs those items again
 //	latechanges.go finds the sources that have arrived or changed while the jobs ran
 //
-// The package keeps the laws "one more run equals a fresh run", "no command destroys what it cannot make again", "moving changes nothing" and
+// The package keeps the laws "one more run equals a fresh run", "a replaced file is kept", "moving changes nothing" and
 // "up to date means whole" (docs/internals/laws.md). An edited source and a name that is used again look the same, so a run does not guess:
 // the new result gets the name, and the earlier one is kept. Mtimes are compared only for equality, except to adopt a result, so wrong clocks
 // do no harm.

@@ -33,7 +33,7 @@ func TestNetReadmeAtDefaultTempo(t *testing.T) {
 // The test types the README's first examples on the cluster that its set-up makes.
 func TestNetReadmeExamples(t *testing.T) {
 	systemtest.NeedPrograms(t, "ffmpeg", "ffprobe")
-	mini := followReadme(t, "Three examples", func(terminals map[string]userTerminal) {
+	mini := followReadme(t, "Examples", func(terminals map[string]userTerminal) {
 		terminals["mini"].run(`mkdir logs; cd logs
 			ffmpeg -nostdin -v error -f lavfi -i testsrc2=160x90:10:d=1 -f lavfi -i sine=d=1 -preset ultrafast -crf 5 -c:a aac holiday.mov
 			ffmpeg -nostdin -v error -f lavfi -i sine=d=1 a.wav; cp a.wav b.wav
