@@ -1,12 +1,14 @@
 // Package syncer keeps a folder of results up to date with its sources, for "lanjobs run --sync". It works like an incremental build: a
-// manifest says which source and which work made each result, and only the items that differ from it run. The package knows neither stages
+// manifest says which source and which cache key made each result, and only the items that differ from it run. The package knows neither stages
 // nor the API: a Runner does the work, and a Ledger reports retries. The caller lists the files (jobfile.Survey), opens a Folder, describes
-// its command line as a Line, and runs a Plan.
+// what to do in an Invocation, and runs a Plan.
 //
 // # Terms
 //
-//	item       a source file, or a row of a list
-//	work       the cache key: a digest of the command and of the files that all tasks get
+//	invocation the "lanjobs run --sync" that a user types or schedules; a run executes it once, and its tasks run its command
+//	item       a source file or folder, or a row of a list
+//	cache key  a digest of the command and of the files that all tasks get; a result made with another key is stale
+//	stamp      the size, mtime and ctime of a file
 //	manifest   the append-only file with one entry for each item; messages and the manual call it the record
 //	adopt      to accept an existing file as a result without running anything; a receipt, a Checker or the user must vouch for it
 //	in place   a result replaces its own source; a second pass does so to a file that is such a result already, and needs consent
@@ -21,11 +23,11 @@
 //	scanner       stats and hashes files and rows (scanner.go, file.go, stamp.go, rows.go, scancache.go)
 //	owners        tells which source has made a file, from all manifests of the folder (owners.go)
 //	mountCheck    stops a run whose disk is not mounted (mounts.go)
-//	InputNotes    keeps a command line's own output from counting as its input (inputs.go)
+//	InputNotes    keeps an invocation's own output from counting as its input (inputs.go)
 //	WrittenFiles  does the same for the files that the command names and writes (writtenfiles.go)
-//	Replaced      the command line's files in .lanjobs-replaced (replaced.go)
+//	Replaced      the invocation's files in .lanjobs-replaced (replaced.go)
 //
-// A planner (planner.go) makes one Plan (plan.go) for a Line (line.go), in this order:
+// A planner (planner.go) makes one Plan (plan.go) for an Invocation (invocation.go), in this order:
 //
 //	retryCheck    updates the entries whose tasks have a newer success in the ledger (retries.go)
 //	staleFilter   filters out the items that match the manifest (uptodate.go)
