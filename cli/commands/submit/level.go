@@ -7,7 +7,6 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/folders/folderitem"
-	"lanjobs/task/text/paste"
 )
 
 // checkFolderItems refuses a job that sends folder items to a cluster of a lower level. A leader of 0.13.0 would only call their modes invalid.
@@ -17,6 +16,5 @@ func checkFolderItems(spec *task.Spec, level int, heldBackBy []string) error {
 		return nil
 	}
 	who := cmp.Or(strings.Join(heldBackBy, ", "), "every machine")
-	return task.NewProblem(task.ErrConflict, "a folder cannot be sent as an item until you upgrade "+who+". Nothing was submitted.",
-		"See: "+paste.Command("lanjobs help upgrade"))
+	return task.NewProblem(task.ErrConflict, "a folder cannot be sent as an item until you upgrade "+who+". Nothing was submitted.", "")
 }
