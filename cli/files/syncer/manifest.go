@@ -29,14 +29,12 @@ type manifest struct {
 	intact  bool // the file exists, and lines can be appended to it
 
 	reopened map[string]bool // the paths of the sources that this run has reopened to fetch a successful retry; not stored
-	// retriedInPlace has the last recorded attempt of each source for which askForSecondPass was called. It is not stored.
-	retriedInPlace map[string]attempt
 }
 
 // readManifest loads the manifest at path. A missing file gives an empty manifest. Damaged lines are counted and skipped, but a newer format version
 // is an error.
 func readManifest(path string) (*manifest, error) {
-	m := &manifest{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}, retriedInPlace: map[string]attempt{}}
+	m := &manifest{path: path, version: filesVersion, entries: map[string]*entry{}, reopened: map[string]bool{}}
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil

@@ -53,30 +53,22 @@ func TestFileThatGetHasDeliveredInPlaceAfterAnInterruptionIsDone(t *testing.T) {
 	w.wantFile("a.src", "w(1)")
 }
 
-func TestSecondPassOfARetryFailsItsItemUntilTheUserDecides(t *testing.T) {
-	for consent, want := range map[Consent]string{{SecondPass: true}: "w(w(1))", {SkipExisting: true}: "w(1)"} {
-		w := inPlaceWith(t, "1")
-		w.cfg.RetryFailed = true
-		w.wantRun(oneMade)
-		w.retry("j1", "a.src", "w(1)")
-		w.wantRun(oneRefused)
-		w.wantRun(oneRefused)
-		w.wantMissingConsent(Consent{SkipExisting: true, SecondPass: true})
-		w.wantFile("a.src", "w(1)")
-		w.cfg.SecondPass, w.cfg.TrustsExisting = consent.SecondPass, consent.SkipExisting
-		_, err := w.sync()
-		w.must(err)
-		w.cfg.SecondPass, w.cfg.TrustsExisting = false, false
-		w.wantRun(Summary{Done: 1})
-		w.wantFile("a.src", want)
-	}
+func TestSecondPassOfARetryIsNotFetched(t *testing.T) {
+	w := inPlaceWith(t, "1")
+	w.wantRun(oneMade)
+	w.retry("j1", "a.src", "w(1)")
+	w.wantRun(Summary{Done: 1})
+	w.wantWarning("a.src", "a second pass in place", "get j1 --force --second-pass")
+	w.wantRun(Summary{Done: 1})
+	w.wantWarning()
+	w.wantFile("a.src", "w(1)")
 }
 
 func TestRetryInPlaceDuringARunGivesNoSecondPass(t *testing.T) {
 	w := inPlaceWith(t, "1")
 	w.write("b.src", "2")
 	w.onceWhen(func() bool { return w.read("b.src") == "w(2)" }, func() { w.retry("j2", "a.src", "w(1)") })
-	w.wantRun(Summary{Done: 1, Made: 1, Failed: 1, NewlyFailed: 1, Jobs: 1})
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
 	w.wantFile("a.src", "w(1)")
 }
 

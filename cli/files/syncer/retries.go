@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/text/paste"
 )
 
 // The ledger decides which attempt of a task counts, and a user may retry a task after the manifest has got its outcome. This file compares the
@@ -99,18 +100,14 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 	c.indexItems()
 	mayHaveOtherKey := inputs != note.inputs || version.Edits.Count > 1 // a second edit may have undone the first
 	isDraft := func(e *entry) bool { return mayHaveOtherKey && version.isEditedAt(e.last.fence) }
-	var edited []string
+	var inPlace, edited []string
 	for _, e := range superseded {
 		receipt, isDelivered := unrecordedReceipt(ctx, c.inv, c.scanner, &e)
 		switch {
 		case isDelivered && c.manifest.jobHasKeyOf(receipt.Job, &e):
 			e.markDoneInPlace(c.scanner.tagResult(receipt.snapshot(e.path)))
-		case e.isDoneInPlace() && c.cfg.TrustsExisting:
-			c.askForSecondPass(&e)
 		case e.isDoneInPlace():
-			e = c.manifest.get(e.path) // with the old fencing token, each run finds the success again until the user decides
-			c.askForSecondPass(&e)
-			isSettled = false
+			inPlace = append(inPlace, e.path)
 		case c.hasEditedResult(ctx, &e, job):
 			edited = append(edited, c.showSource(e.path))
 		case e.last.job == job && inputs == note.inputs && !isDraft(&e) && c.isUntouched(&e):
@@ -125,26 +122,21 @@ func (c *retryCheck) compareJob(ctx context.Context, job task.JobID, note jobNot
 		}
 		c.manifest.put(e)
 	}
-	if len(edited) > 0 {
-		c.cfg.Say("lanjobs: note: job %s has newer results for %s. They are not fetched, because somebody has changed the earlier ones. "+
-			"To make a result again, move it away.", job, showFirstFew(edited))
-	}
+	c.sayNotFetched(job, inPlace, edited)
 	c.rerunDrafts(job, isDraft, superseded)
 	return isSettled, nil
 }
 
-// askForSecondPass makes an item due whose task was retried after its result had replaced its source. The plan then needs the user's consent.
-func (c *retryCheck) askForSecondPass(e *entry) {
-	if !c.manifest.wasRetriedInPlace(e) {
-		c.manifest.retriedInPlace[e.path] = e.last
-		c.changed[e.path] = true
+// sayNotFetched tells the user which newer results of job are not fetched, because the earlier ones were made in place or have been edited.
+func (c *retryCheck) sayNotFetched(job task.JobID, inPlace, edited []string) {
+	if len(inPlace) > 0 {
+		c.cfg.Warn("lanjobs: warning: job %s has newer results for %s. They are not fetched, because a retry may have been a second pass in place. "+
+			"To fetch them: %s", job, showPaths(inPlace), paste.Command("lanjobs get %s --force --second-pass", job))
 	}
-}
-
-// wasRetriedInPlace reports whether askForSecondPass was called for e, and its item has not run since.
-func (m *manifest) wasRetriedInPlace(e *entry) bool {
-	last, wasRetried := m.retriedInPlace[e.path]
-	return wasRetried && last == e.last
+	if len(edited) > 0 {
+		c.cfg.Say("lanjobs: note: job %s has newer results for %s. They are not fetched, because somebody has changed the earlier ones. "+
+			"To make a result again, move it away.", job, showFirstFew(edited))
+	}
 }
 
 // rerunDrafts sets the entries to run again that job has finished with a draft: an attempt whose command or inputs may differ from the invocation's.
@@ -296,7 +288,6 @@ func (r *syncRun) redo(ctx context.Context, p *Plan, paths map[string]bool, perJ
 	if r.cfg.HasRows {
 		r.scanner.indexRows(r.inv)
 	}
-	r.owners.invalidate() // it lacks the work in place of this run
 	r.owners.load()
 	steps, printed := r.resetItems(p, paths)
 	r.replan(ctx, steps)

@@ -77,7 +77,7 @@ func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
 		return needsPlanning
 	}
 	stamp, err := sf.scanner.stampOf(item)
-	if err != nil || !stamp.Same(e.Stamp) || sf.store.manifest.wasRetriedInPlace(e) {
+	if err != nil || !stamp.Same(e.Stamp) {
 		return needsPlanning
 	}
 	isSuspect := !sf.inv.needsNoReview(e)

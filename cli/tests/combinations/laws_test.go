@@ -162,11 +162,13 @@ func (p *play) compare(c *command, place string, values []string) (flaws []strin
 	return flaws
 }
 
-// latestSuccess returns the result that a command owes for an item: the latest one of the job that it names, or else the latest one of all.
+// latestSuccess returns the result that a command owes for an item: the latest one of its job. A run of --sync has no single job. It owes the
+// latest one of all jobs that law 5 lets into the folder.
 func (p *play) latestSuccess(c *command, item string) []string {
-	successes := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
-	if ofJob := filter(successes, func(a attempt) bool { return strings.Contains(c.line, string(a.job)) }); len(ofJob) > 0 {
-		successes = ofJob
+	all := filter(p.attemptsAt(item), func(a attempt) bool { return a.result != nil })
+	successes := filter(all, func(a attempt) bool { return !p.kind.isSync() || strings.Contains(c.line, string(a.job)) })
+	if len(successes) == 0 {
+		successes = filter(all, func(a attempt) bool { return len(a.result) == 1 || p.consented[a.fence] })
 	}
 	if len(successes) == 0 {
 		return nil
@@ -226,6 +228,13 @@ func (p *play) judgeLosses() {
 		if !isThere[content] {
 			p.T.Errorf("law 4: %s had the content %q, which is now neither in the folder nor in %s", name, content, replaced.DirName)
 		}
+	}
+}
+
+// noteConsent notes the successes that a command with --second-pass could deliver. Call it when that command has ended.
+func (p *play) noteConsent() {
+	for _, a := range p.attempts() {
+		p.consented[a.fence] = a.result != nil
 	}
 }
 

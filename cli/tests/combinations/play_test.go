@@ -43,14 +43,15 @@ type play struct {
 	ctx      context.Context // ends at Ctrl-C
 	home, pc *harness.Member
 
-	items    []string
-	orders   map[string]order
-	commands []*command
-	job      task.JobID // the job that the latest action has found running
-	waiter   *command   // the command that waits for the job
-	hasEnded bool       // the job has ended once
-	timeout  time.Duration
-	contents map[string]string // each content that the folder has had, and the name of a file that had it
+	items     []string
+	orders    map[string]order
+	commands  []*command
+	job       task.JobID // the job that the latest action has found running
+	waiter    *command   // the command that waits for the job
+	hasEnded  bool       // the job has ended once
+	timeout   time.Duration
+	contents  map[string]string // each content that the folder has had, and the name of a file that had it
+	consented map[uint64]bool   // the fences of the successes that a command with --second-pass could deliver
 
 	// What the user has done to each item.
 	touched  map[string]bool // it may run more than once
@@ -59,7 +60,7 @@ type play struct {
 }
 
 func newPlay(ctx context.Context, t *testing.T, program string, c cell) *play {
-	p := &play{Lab: harness.NewLabFor(t, program), cell: c, ctx: ctx, timeout: time.Hour, contents: map[string]string{},
+	p := &play{Lab: harness.NewLabFor(t, program), cell: c, ctx: ctx, timeout: time.Hour, contents: map[string]string{}, consented: map[uint64]bool{},
 		orders: map[string]order{}, touched: map[string]bool{}, repeated: map[string]bool{}, damaged: map[string]bool{}}
 	t.Cleanup(p.logCommands)
 	tasks := 6 + 3*len(c.actions) // an action lets up to three tasks finish
@@ -208,6 +209,9 @@ func (p *play) finish(c *command) *command {
 	p.T.Helper()
 	p.await("this command ends: lanjobs "+c.line, c.hasEnded)
 	p.lookAtFolder()
+	if strings.Contains(c.line, secondPass) {
+		p.noteConsent()
+	}
 	return c
 }
 
