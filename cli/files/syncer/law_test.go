@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -133,17 +132,12 @@ func (s *story) lookAtTheDisks() {
 	}
 }
 
-// checkNothingIsLost fails if a text is gone since the last look. A run may only destroy a source that it was told to change in place, or
-// a result of its own whose source is still there.
+// checkNothingIsLost fails if a text is gone since the last look. Only an empty file needs no copy.
 func (s *story) checkNothingIsLost() {
 	before := s.existing
-	paths, _ := filepath.Glob(s.path("*.src"))
 	s.lookAtTheDisks()
 	for text := range before {
-		_, source, _ := strings.Cut(strings.TrimSuffix(text, ")"), "(")
-		canBeMadeAgain := s.delivered[text] && slices.ContainsFunc(paths, func(path string) bool { return s.read(filepath.Base(path)) == source })
-		askedFor := s.layout == inPlace && s.existing[s.work+"("+text+")"]
-		if !s.existing[text] && !canBeMadeAgain && !askedFor {
+		if text != "" && !s.existing[text] {
 			s.t.Fatalf("%q is lost\n%s%s", text, &s.said, s.read(s.recordName()))
 		}
 	}

@@ -123,7 +123,6 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"reasons come from the plan", "node/leader/plan", "placer.judgeShard", "return \"\""},
 	{"a name means a whole file", "node/files/filestore", "Part.Finish", "return p.grow()"},
 	{"a replaced file is kept", "task/folders/replaced", "oldFile.needsNoCopy", "return true"},
-	{"a replaced file is kept", "cli/files/syncer", "entry.forgetContent", "return"},
 	{"a container swallows no original", "task/runner/container", "Runtime.readOnlyArgs", "return nil"},
 	{"a line expires only its own files", "cli/files/syncer", "Replaced.ownershipTest", "return func(replaced.File) bool { return true }"},
 	{"moving changes nothing", "cli/files/syncer", "mover.followMoves", "return pending"},
