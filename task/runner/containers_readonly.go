@@ -13,8 +13,8 @@ import (
 
 // readOnlyHint follows every failure in a read-only container. Programs report a refused write in too many ways to recognise it.
 // An attached command finds the hint by its flag.
-const readOnlyHint = "its container can write only to its mounts and $TMPDIR. If that is the cause, use placement.paths or setup, " +
-	"or add --read-only=false to image_args, as in --set 'image_args=[--read-only=false]'"
+const readOnlyHint = "its container can write only to its mounts and $TMPDIR. If that is the cause, mount the folder with placement.paths, " +
+	"or install in setup. With --set 'image_args=[--read-only=false]', it can write elsewhere, but those files are deleted"
 
 // explainReadOnly adds readOnlyHint to the outcome of a command that has failed.
 func explainReadOnly(o task.Outcome) task.Outcome {

@@ -93,3 +93,19 @@ func containerInstallsPackages(t *testing.T, _ *podmantest.Podman) {
 		}
 	}
 }
+
+// A stored spec keeps its writable container, so the original that it moves must survive.
+func containerRescuesMovedFile(t *testing.T, _ *podmantest.Podman) {
+	const move = "mkdir ../done && mv a.txt ../done/"
+	b := newTestRunner(t)
+	nested := newScans(t, newScans(t, "/var/tmp")) // what is written directly into /var/tmp counts as scratch
+	stored := guarded(nested, move)
+	stored.Stages[0].GuardsFiles = false
+	volume := guarded("", "cd /scans/in; "+move, "--read-only=false", "-v", newScans(t, "/var/tmp")+":/scans/in")
+	if _, e := b.run(stored); e.Outcome.ExitCode != 0 || !strings.HasPrefix(e.Dropped.Rescued, nested) || content(e.Dropped.Rescued) != "scan\n" {
+		t.Errorf("stored spec: got %#v and %+v, want a success with a copy in %s", e.Outcome, e.Dropped, nested)
+	}
+	if _, e := b.run(volume); e.Outcome.ExitCode != 0 || e.Dropped.Rescued == "" || e.Dropped.Unmounted != "" {
+		t.Errorf("volume: got %#v and %+v, want a success with a copy", e.Outcome, e.Dropped)
+	}
+}

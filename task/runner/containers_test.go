@@ -46,7 +46,8 @@ func TestContainers(t *testing.T) {
 		"unmounted": containerLeavesFiles, "other CPU": containerCannotExec,
 		"refused checkpoints": containerRefusesCheckpoints,
 		"read-only":           containerIsReadOnly, "scratch": containerHasScratch, "writable": containerStaysWritable, "install": containerInstallsPackages,
-		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
+		"rescue": containerRescuesMovedFile,
+		"pull":   containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}

@@ -22,6 +22,6 @@
 //	the image is for another CPU     init notes the failed exec, and the task moves as it does without an image
 //	the registry refuses a pull      the job goes on with the image that it has pulled here before (pull.go)
 //	a write misses the mounts        it fails if the container can also write to a folder of the user (readonly.go)
-//	a task leaves unmounted files    init names one (unmounted_linux.go)
+//	a task leaves unmounted files    init names one (unmounted_linux.go), and keeps those that were moved from a folder of the user (rescue_linux.go)
 //	the runtime keeps a container    it has no process; Runtimes.Sweep removes it
 package container

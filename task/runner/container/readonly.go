@@ -29,11 +29,7 @@ var podmanTemps = []string{"/run", systemTemp, "/var/tmp"}
 // Protect makes the container read-only if it can write to a folder of the user, unless image_args have --read-only=false. userFolders
 // are the writable ones among s.Mounts. Protect creates the folder scratch on the machine, for the task's temporary files.
 func (s *Spec) Protect(userFolders []string, scratch string) error {
-	for _, m := range givenMounts(s.Args) {
-		if m.isUserFolder {
-			userFolders = append(userFolders, m.target)
-		}
-	}
+	userFolders = s.WithGivenFolders(userFolders)
 	if len(userFolders) == 0 || asksForWritable(s.Args) {
 		return nil
 	}
@@ -58,6 +54,17 @@ func (s *Spec) Protect(userFolders []string, scratch string) error {
 		}
 	}
 	return os.Chmod(scratch, os.ModeSticky|0o777) // programs such as apt change to a user of their own
+}
+
+// WithGivenFolders returns folders, followed by the writable folders of the user that image_args mount.
+func (s *Spec) WithGivenFolders(folders []string) []string {
+	all := slices.Clone(folders)
+	for _, m := range givenMounts(s.Args) {
+		if m.isUserFolder {
+			all = append(all, m.target)
+		}
+	}
+	return all
 }
 
 func asksForWritable(args []string) bool {

@@ -1,6 +1,9 @@
 package container
 
 import (
+	"cmp"
+	"io/fs"
+	"iter"
 	"maps"
 	"os"
 	"path/filepath"
@@ -75,39 +78,61 @@ func namesIn(dir string) (names []string) {
 	return names
 }
 
-// firstNewFile returns a regular file in the entries that the folders have gained, or "".
-func (u unmountedFolders) firstNewFile() string {
-	for _, dir := range slices.Backward(slices.Sorted(maps.Keys(u))) {
-		for _, name := range namesIn(dir) {
-			_, isOld := slices.BinarySearch(u[dir], name)
-			if isOld || slices.Contains(systemFolders, filepath.Join(dir, name)) {
-				continue
-			}
-			if file := firstFile(dir, name); file != "" {
-				return file
-			}
-		}
-	}
-	return ""
+// leftFile is a regular file in an unmounted folder.
+type leftFile struct {
+	fs.FileInfo
+	folder, relative string
 }
 
-// firstFile returns a regular file at or below an entry of dir, or "". It skips names with a leading dot, which hold caches and settings.
-// It follows no link, and enters no share that the task has mounted itself.
-func firstFile(dir, name string) string {
-	path := filepath.Join(dir, name)
-	info, err := os.Lstat(path)
-	switch {
-	case err != nil, strings.HasPrefix(name, "."):
-	case info.Mode().IsRegular():
-		return path
-	case info.IsDir() && deviceOf(path) == deviceOf(dir):
-		for _, entry := range namesIn(path) {
-			if file := firstFile(path, entry); file != "" {
-				return file
+// newFiles yields the files in the entries that the folders have gained.
+func (u unmountedFolders) newFiles() iter.Seq[leftFile] {
+	return func(yield func(leftFile) bool) {
+		for _, dir := range slices.Backward(slices.Sorted(maps.Keys(u))) {
+			for _, name := range namesIn(dir) {
+				_, isOld := slices.BinarySearch(u[dir], name)
+				isNew := !isOld && !slices.Contains(systemFolders, filepath.Join(dir, name))
+				if isNew && !walkFiles(dir, name, yield) {
+					return
+				}
 			}
 		}
 	}
-	return ""
+}
+
+// walkFiles yields the files at or below a path in a folder. It follows no link, and enters no share that the task has mounted itself.
+func walkFiles(folder, relative string, yield func(leftFile) bool) bool {
+	path := filepath.Join(folder, relative)
+	info, err := os.Lstat(path)
+	switch {
+	case err != nil:
+	case info.Mode().IsRegular():
+		return yield(leftFile{info, folder, relative})
+	case info.IsDir() && deviceOf(path) == deviceOf(folder):
+		for _, entry := range namesIn(path) {
+			if !walkFiles(folder, filepath.Join(relative, entry), yield) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// salvage keeps the new files that were moved there from among the originals. It returns the first copy, and a file that is lost. Names
+// with a leading dot count as no loss, because they hold caches and settings. private is a folder of the node's user.
+func (u unmountedFolders) salvage(o *originals, private string) (rescued, lost string) {
+	for f := range u.newFiles() {
+		path := filepath.Join(f.folder, f.relative)
+		if source := o.sourceOf(f); source == "" {
+			if !strings.Contains("/"+f.relative, "/.") {
+				lost = cmp.Or(lost, path)
+			}
+		} else if kept, err := o.rescue(f, source, private); err != nil {
+			lost = path
+		} else {
+			rescued = cmp.Or(rescued, kept)
+		}
+	}
+	return rescued, lost
 }
 
 func deviceOf(dir string) uint64 {

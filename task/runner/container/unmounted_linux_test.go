@@ -24,7 +24,8 @@ func TestFileOutsideTheMountsIsNamed(t *testing.T) {
 		folders := listUnmounted(mounted, mounted)
 		maps.DeleteFunc(folders, func(dir string, _ []string) bool { return !names.IsWithin(dir, top) }) // other tests write there
 		shellIn(t, mounted[0], script)
-		if got := strings.TrimPrefix(folders.firstNewFile(), top); got != want {
+		_, lost := folders.salvage(&originals{}, top)
+		if got := strings.TrimPrefix(lost, top); got != want {
 			t.Errorf("%s: got %q, want %q", script, got, want)
 		}
 	}
