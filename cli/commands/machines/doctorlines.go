@@ -41,6 +41,8 @@ func addRefusedLines(ctx context.Context, c *command.Call, cl *client.Client, l 
 		switch err := run.TryStoredCommandLine(ctx, c, &schedule); {
 		case errors.Is(err, run.ErrKeepsAll):
 			self.Findings = append(self.Findings, growingSchedule(&schedule))
+		case errors.Is(err, run.ErrOtherFolders):
+			self.Findings = append(self.Findings, displacedSchedule(&schedule))
 		case err != nil:
 			self.Findings = append(self.Findings, refusedLine(&schedule, err))
 		}
@@ -54,6 +56,16 @@ func growingSchedule(schedule *apitype.ScheduleView) apitype.Finding {
 		Level: apitype.LevelWarn,
 		Text:  fmt.Sprintf("the schedule %s has --force: %v", schedule.Name, run.ErrKeepsAll),
 		Fix:   "Add --keep-replaced 30d, or --keep-replaced 0 to keep none: " + paste.Command("lanjobs schedule edit %s", schedule.Name),
+	}
+}
+
+// displacedSchedule is the finding for run.ErrOtherFolders.
+func displacedSchedule(schedule *apitype.ScheduleView) apitype.Finding {
+	return apitype.Finding{
+		Check: schedulesCheck,
+		Level: apitype.LevelWarn,
+		Text:  fmt.Sprintf("the schedule %s does not run in %s: %v", schedule.Name, schedule.Folder, run.ErrOtherFolders),
+		Fix:   "Add --files GLOB and --results GLOB, --anywhere, or --workdir . for a synced copy: " + paste.Command("lanjobs schedule edit %s", schedule.Name),
 	}
 }
 

@@ -35,6 +35,7 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	}
 	e.unanswered = job.Unanswered()
 	e.inputOrder = job.Listed
+	e.usesOtherFolders = job.UsesOtherFolders()
 	if e.request.ActsAsProgram() { // only its program decides its exit code
 		job.Spec.Stages[0].Strict = false
 	}

@@ -76,7 +76,7 @@ func awaitStopped(ctx context.Context, c *command.Call, j apitype.JobView) {
 	if len(now) > 0 && now[0].ID != "" {
 		j = now[0]
 	}
-	rescueWritten(ctx, c, &j)
+	rescueWritten(ctx, c, &j, noteWritten)
 	await.SayWarnings(c, &j)
 	reportCleanupErrors(ctx, c, &j)
 	warnOfUnfinishedCleanups(c, &j)

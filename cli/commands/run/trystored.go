@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 
@@ -11,9 +12,12 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
+// ErrOtherFolders means that a stored schedule runs, but not in its own folder.
+var ErrOtherFolders = errors.New("no machine that can run it shares its folder, so they work in other folders")
+
 // TryStoredCommandLine returns the error that the next run of a schedule on this machine would get from its command line. It prints and submits
-// nothing. Only a launcher parses its command line again, so other schedules return nil. ErrKeepsAll is only a warning: the run would
-// still work.
+// nothing. Only a launcher parses its command line again, so other schedules return nil. ErrKeepsAll and ErrOtherFolders are only
+// warnings: the run would still work.
 func TryStoredCommandLine(ctx context.Context, c *command.Call, view *apitype.ScheduleView) error {
 	stored, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(view.Name))
 	if err != nil || !stored.IsLauncher() {
@@ -29,7 +33,11 @@ func TryStoredCommandLine(ctx context.Context, c *command.Call, view *apitype.Sc
 		return err
 	}
 	builder := &scheduleBuilder{Executor: newExecutor(s.call, s.original, nil), self: s.machine}
-	_, err = builder.executorFor(each).validate(ctx)
+	e := builder.executorFor(each)
+	_, err = e.validate(ctx)
+	if err == nil && e.usesOtherFolders {
+		return ErrOtherFolders
+	}
 	return err
 }
 

@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/await"
+	"lanjobs/cli/terminal/exit"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/fileop"
 )
@@ -24,17 +26,33 @@ func rescueDir(c *command.Call) string { return c.Reach.DataDir() + "-results" }
 
 // reportWrittenFiles tells the user where a finished job's written files are. With an embedded node, it first saves them to rescueDir.
 func (e *Executor) reportWrittenFiles(ctx context.Context, jobs []apitype.JobView) {
-	switch {
-	case len(jobs) == 0 || !jobs[0].State.Final():
-	case e.embedded:
-		rescueWritten(ctx, e.call, &jobs[0])
-	default:
-		await.SayWritten(e.call, &jobs[0])
+	if len(jobs) == 0 || !jobs[0].State.Final() {
+		return
 	}
+	c, j := e.call, &jobs[0]
+	sayWhere := noteWritten
+	if e.request.Place.Anywhere {
+		sayWhere = warnOfWritten
+	}
+	if e.embedded {
+		rescueWritten(ctx, c, j, sayWhere)
+		return
+	}
+	if where := await.KeptText(j); where != "" {
+		sayWhere(c, where)
+	}
+	await.SayNotKept(c, j)
+}
+
+func noteWritten(c *command.Call, where string) { c.Report.Note("lanjobs: note: %s", where) }
+
+// warnOfWritten is for a command with --anywhere, whose user may expect the files in the current folder.
+func warnOfWritten(c *command.Call, where string) {
+	c.Report.Warn("lanjobs: warning: %s\n%sWith --anywhere, a task works in a private folder. To get its files into this one, add --results GLOB.", where, exit.Indent)
 }
 
 // rescueWritten copies a job's written files to rescueDir, and prints where they are.
-func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView) {
+func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView, sayWhere func(*command.Call, string)) {
 	if j.Written == nil || j.Written.Files == 0 {
 		await.SayWritten(c, j)
 		return
@@ -50,7 +68,7 @@ func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView) {
 		c.Report.Warn("lanjobs: warning: %s, and not all could be copied to %s: %v", await.WhatWasWritten(j), folder, err)
 		return
 	}
-	c.Report.Note("lanjobs: note: %s, kept for %d days in %s", await.WhatWasWritten(j), rescuedDays, folder)
+	sayWhere(c, fmt.Sprintf("%s, kept for %d days in %s", await.WhatWasWritten(j), rescuedDays, folder))
 	await.SayNotKept(c, j)
 }
 

@@ -18,7 +18,7 @@ import (
 
 // SayWritten says that a job keeps files which are no results, and how to fetch them.
 func SayWritten(c *command.Call, j *apitype.JobView) {
-	if text := keptText(j); text != "" {
+	if text := KeptText(j); text != "" {
 		c.Report.Note("lanjobs: note: %s", text)
 	}
 	SayNotKept(c, j)
@@ -33,10 +33,11 @@ func SayNotKept(c *command.Call, j *apitype.JobView) {
 
 // WrittenText returns the sentences of SayWritten, or "".
 func WrittenText(j *apitype.JobView) string {
-	return strings.TrimSpace(NotKeptText(j) + " " + keptText(j))
+	return strings.TrimSpace(NotKeptText(j) + " " + KeptText(j))
 }
 
-func keptText(j *apitype.JobView) string {
+// KeptText says that a job keeps written files, and how to fetch them. It returns "" if it keeps none.
+func KeptText(j *apitype.JobView) string {
 	if j.Written == nil || j.Written.Files == 0 {
 		return ""
 	}

@@ -11,7 +11,7 @@ const (
 	SendFiles      StepKind = "To send what is missing"
 	SendFolder     StepKind = "To send this folder"
 	SendItems      StepKind = "To send each task its own"
-	RunAnywhere    StepKind = "If the command needs none of your files"
+	RunAnywhere    StepKind = "If the command reads and writes no file here"
 	PassVariables  StepKind = "To pass that on"
 	UseOwnPath     StepKind = "To use the one that your shell finds"
 	ItemsAsText    StepKind = "If the lines are not file names"

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/cli/commands/run/request"
+	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -66,7 +68,7 @@ func TestACommandThatNoMachineCanRunInItsFolderIsRefused(t *testing.T) {
 		if len(b.api.jobs) > 0 {
 			t.Errorf("%s: a job was submitted", flags)
 		}
-		b.succeeds(b.advised("none of your files: "))
+		b.succeeds(b.advised("no file here: "))
 		if !mayRunOnNAS(b.lastSpec()) {
 			t.Errorf("%s: the advice gives %+v, want a job for nas", flags, b.lastSpec().Stages[0])
 		}
@@ -103,5 +105,70 @@ func TestAnUpdateKeepsAJobInItsFolder(t *testing.T) {
 	b.expect(exit.Done, "retry", "score", "--update", "--set", "timeout=1h")
 	if st := b.sent.Stages[0]; !st.WorkdirIsCallers || len(mounts) == 0 || !slices.Equal(st.WorkdirMounts, mounts) {
 		t.Errorf("got %+v, want the caller's folder on %v", st, mounts)
+	}
+}
+
+func TestASavedJobFileStaysOnTheProvedMachines(t *testing.T) {
+	for _, state := range []string{apitype.NodeReady, apitype.NodeAsleep} {
+		b := newLookalike(t)
+		b.api.view.Nodes[1].State = state
+		b.succeeds("lanjobs run --detach --name list --lines two -- echo")
+		b.succeeds("lanjobs show list --file")
+		text := b.out.String()
+		b.write("saved.yaml", text)
+		b.succeeds("lanjobs run --detach saved.yaml")
+		if mayRunOnNAS(b.lastSpec()) || strings.Count(text, "node in (") != 1 {
+			t.Errorf("nas is %s: got this file, want one requirement that excludes nas:\n%s", state, text)
+		}
+	}
+}
+
+func TestARequirementOfTheUserIsNoFolderRule(t *testing.T) {
+	for _, c := range []struct {
+		state  string
+		isRule bool
+	}{{apitype.NodeReady, true}, {apitype.NodeAsleep, false}} {
+		b := newLookalike(t)
+		b.api.view.Nodes[1].State = c.state
+		args := []string{"--detach", "--require", "os=linux,node in (" + b.api.view.Nodes[0].Name + ",nas)", "--", "echo"}
+		b.expect(exit.Done, append([]string{"run"}, args...)...)
+		req, err := request.Parse(args, request.Environment{Dir: b.w.Input.Dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := typed.SharingMachines(req, &b.lastSpec().Stages[0]); (got != nil) != c.isRule {
+			t.Errorf("nas is %s: got the sharing machines %q, want some: %t", c.state, got, c.isRule)
+		}
+	}
+}
+
+func TestNamedFilesAreComparedIfACommandMeansTheCallersFolder(t *testing.T) {
+	for flags, isCompared := range map[string]bool{"--require os=linux": true, "--require os=linux --workdir .": false, "--on nas": false} {
+		b := newLookalike(t)
+		b.succeeds("lanjobs run --detach " + flags + " -- cat two")
+		if got := b.lastSpec().Stages[0].SameFiles; (got != nil) != isCompared {
+			t.Errorf("%s: got the compared files %+v, want some: %t", flags, got, isCompared)
+		}
+	}
+	b := newLookalike(t)
+	b.env[origin.ArgumentsVar] = origin.EncodeArguments([]string{"stored"})
+	b.succeeds("lanjobs run --detach --require node=nas --lines two -- cat two")
+	if got := b.lastSpec().Stages[0].SameFiles; got != nil {
+		t.Errorf("a stored list that uses the folder of nas compares %+v, want nothing", got)
+	}
+}
+
+func TestDoctorNamesAScheduleThatWorksInOtherFolders(t *testing.T) {
+	b := newLookalike(t)
+	self := &b.api.view.Nodes[0]
+	b.api.doctors = []*apitype.DoctorView{{Node: self.ID, Name: self.Name}}
+	b.succeeds("lanjobs run --schedule 1h --name list --lines two -- echo")
+	b.api.schedules[0].Machine = self.Name
+	for _, slots := range []int{4, 0} {
+		self.Slots = slots
+		b.succeeds("lanjobs doctor")
+		if isNamed := strings.Contains(b.out.String(), "the schedule list does not run in"); isNamed != (slots == 0) {
+			t.Errorf("with %d slots here, doctor says:\n%s", slots, b.out)
+		}
 	}
 }

@@ -81,3 +81,24 @@ func TestStoredJobsKeepTheirDefaults(t *testing.T) {
 	restored.Serve("backup", "restore", now.Path("home.backup"), "--passphrase-file", "passphrase", "--node-name", "new", "--foreground")
 	restored.Must("schedule", "trigger", "night", "--wait")
 }
+
+func TestSyncScheduleWithHereReplacesTheStoredOne(t *testing.T) {
+	old := harness.NewDesk(t, harness.Release(t, harness.NewestBelow(t, task.StrictDefaults.Level)).Exe)
+	if err := os.WriteFile(old.Path("rows"), []byte("1\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	sweep := []string{"--schedule", "1d", "--sync", "--lines", "rows", "--", "echo"}
+	stop := old.Serve("init", "--node-name", "mini", "--foreground")
+	old.Must(append([]string{"run"}, sweep...)...)
+	stop()
+
+	now := harness.NewDesk(t, "lanjobs")
+	now.Home = old.Home
+	defer now.Serve("serve")()
+	for range 2 {
+		now.Must(append([]string{"run", "--yes", "--here"}, sweep...)...)
+	}
+	if listed, _, _ := now.Try("schedule", "ls"); strings.Count(listed, "echo-") != 1 {
+		t.Errorf("got these schedules, want the first one replaced:\n%s", listed)
+	}
+}

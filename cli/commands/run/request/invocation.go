@@ -119,7 +119,20 @@ func (r *Request) ScheduleName(machine string) string {
 	if name := cmp.Or(r.Name, r.Set["name"]); name != "" {
 		return name
 	}
-	sorted := slices.SortedStableFunc(slices.Values(persistentFlags(r.invocation.flags)), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
+	return r.generatedName(machine, r.invocation.flags)
+}
+
+// NameWithoutHere returns the name that an earlier release has generated for a schedule with --sync, before it needed --here. It returns
+// "" for any other request.
+func (r *Request) NameWithoutHere(machine string) string {
+	if !r.Results.Sync || !r.Place.Here || len(r.Files.Compared) > 0 || cmp.Or(r.Name, r.Set["name"]) != "" {
+		return ""
+	}
+	return r.generatedName(machine, slices.DeleteFunc(slices.Clone(r.invocation.flags), func(f task.KV) bool { return f.Name == "here" }))
+}
+
+func (r *Request) generatedName(machine string, flags []task.KV) string {
+	sorted := slices.SortedStableFunc(slices.Values(persistentFlags(flags)), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", machine, r.Dir, sorted, r.invocation.operands))
 	return r.namePrefix() + hex.EncodeToString(sum[:nameHashBytes])
 }

@@ -42,6 +42,6 @@ func (r *Request) checkSyncPlace() error {
 	const next = "\n" + exit.Indent
 	return usage("--sync must know which files the command reads, or it keeps old answers after you change one." +
 		next + "To name them, add --files GLOB. The command then gets only these, so it fails if you forget one." +
-		next + "If it reads no file, add --anywhere." +
+		next + "If it reads and writes no file here, add --anywhere." +
 		next + "To run it in this folder, add --here. Only the files that the command or --files names are then compared.")
 }

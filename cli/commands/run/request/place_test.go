@@ -50,3 +50,10 @@ func TestAScheduleWithAnywhereLeavesThisMachine(t *testing.T) {
 		t.Errorf("got %+v and %v, want a private folder on any machine", each, err)
 	}
 }
+
+func TestSyncOfFilesIsRefusedHere(t *testing.T) {
+	_, err := Parse(strings.Fields("--sync --here --files lib --each *.txt -- fit"), Environment{Dir: t.TempDir()})
+	if err == nil || !strings.Contains(err.Error(), "--sync with --each") {
+		t.Errorf("got %v, want a refusal of --sync with --each", err)
+	}
+}

@@ -9,6 +9,7 @@
 //	synced.go      checks that the machines which a --sync command selects have the same files as this machine
 //	jobfile.go     generates a job file from the request, its list and the environment, with placeholders.go and place.go
 //	ownfolder.go   restricts the job to the machines that share the caller's folder, and rejects it if there are none
+//	provedmachines.go  writes that restriction into the job file for show --file
 //	job.go         loads the generated job file like any other; outline.go does so for --sync
 //	advise.go      prints the heuristic warnings of cli/guess/cmdline
 //

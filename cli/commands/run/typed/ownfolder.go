@@ -23,6 +23,7 @@ type folderRule struct {
 	// admitsUnproven also allows a machine that the marker file could not verify, if it has the path on a network file system.
 	admitsUnproven bool
 	machines       []string // the only machines that get tasks; nil if none needs excluding
+	isDropped      bool     // a stored schedule works in other folders, because no machine that can run it shares its own
 }
 
 func (r folderRule) requirement() task.Requirement {
@@ -52,12 +53,15 @@ func folderRuleFor(req *request.Request, env *environment) folderRule {
 	return folderRule{applies: true, admitsUnproven: true, machines: append(proved, env.machinesWith(unknownFolder)...)}
 }
 
-// SharingMachines returns the machines that a stored stage's folderRule allows, or nil if it excludes none.
-func SharingMachines(st *task.StageSpec) []string {
-	for _, r := range slices.Backward(st.Require) {
-		if r.Label == "node" && r.Op == task.OpIn {
-			return r.Values
-		}
+// SharingMachines returns the machines that the folderRule of a request's stage allows. It returns nil if the rule excludes none, or if
+// its requirement cannot be told from those of the user.
+func SharingMachines(req *request.Request, st *task.StageSpec) []string {
+	own, _ := command.ParseSelector(strings.Join(req.Requirements(), ",")) // the stage was built from them
+	if len(st.Require) <= len(own) || req.Sets("placement.require", "placement") {
+		return nil
+	}
+	if last := st.Require[len(st.Require)-1]; last.Label == "node" && last.Op == task.OpIn {
+		return last.Values
 	}
 	return nil
 }
@@ -99,7 +103,10 @@ func (f *jobFile) loadWithFolderRule(c *command.Call, req *request.Request, env 
 		}
 		c.Report.Warn("lanjobs: warning: no machine that can run the command shares this folder, so they work in other folders. " +
 			"To say what it needs, add --anywhere, --files GLOB or --workdir . to the schedule.")
-		f.setFolderRule(req, folderRule{})
+		f.setFolderRule(req, folderRule{isDropped: true})
+		if f.acceptsTheirFiles(req) {
+			f.Placement.SameFiles = itemToCompare(req)
+		}
 		f.chooseMissingWorkdir(req, env)
 		return f.loadWithFolderRule(c, req, env, load)
 	}
@@ -143,7 +150,7 @@ func (env *environment) errNoMachineShares(c *command.Call, req *request.Request
 	}
 	lines := []string{"no machine that can run the command shares this folder. Nothing was submitted."}
 	if req.Place.Here {
-		lines = append(lines, "To send the folder, write --files . instead of --here; if the command needs no file, --anywhere; to run in this process, --local")
+		lines = append(lines, "To send the folder, write --files . instead of --here; if the command reads and writes no file here, --anywhere; to run in this process, --local")
 	} else {
 		anywhere := request.Correction{With: []string{"--anywhere"}}.Step(report.RunAnywhere, c, req)
 		lines = append(lines, env.placementHints(req, anywhere)...)
