@@ -45,7 +45,7 @@ func foldersToWatch(c *Command) unmountedFolders {
 			mounted = append(mounted, m.Mountpoint)
 		}
 	}
-	return listUnmounted(append([]string{os.Getenv("HOME"), "/home", "/mnt", "/media", "/srv"}, c.JobFolders...), mounted)
+	return listUnmounted(slices.Concat([]string{os.Getenv("HOME"), "/home", "/mnt", "/media", "/srv"}, c.JobFolders, c.UserFolders), mounted)
 }
 
 // listUnmounted lists the given folders and all above them, unless they are mounted.
