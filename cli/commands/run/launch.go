@@ -92,7 +92,7 @@ func (l *launcher) childSpec(spec *task.Spec) *task.Spec {
 	child.Parent = l.parent
 	child.IdempotencyKey = ""     // as in every schedule, each run is a job of its own
 	if child.Name == l.schedule { // a schedule with "after" would run twice
-		child.Name = child.Name[:min(len(child.Name), 50)] + "-work"
+		child.Name = workName(child.Name)
 	}
 	return &child
 }

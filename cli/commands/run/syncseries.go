@@ -32,44 +32,48 @@ func (e *Executor) usesSync(ctx context.Context) bool {
 	return err == nil && given.LibraryDir(e.call) != ""
 }
 
-// readSeries lists and validates the items of a request in sync mode.
-func (e *Executor) readSeries(ctx context.Context) (*series.Series, error) {
+// readSeries lists and validates the items of a request in sync mode. The Reload is nil for a folder of videos.
+func (e *Executor) readSeries(ctx context.Context) (*series.Series, series.Reload, error) {
 	if _, err := e.request.KeepFor(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	read := e.jobFileSeries
 	if e.request.IsCommand() {
 		read = e.commandSeries
 	}
-	s, err := command.Interruptible(ctx, func() (*series.Series, error) { return read(ctx) })
+	var reload series.Reload
+	s, err := command.Interruptible(ctx, func() (s *series.Series, err error) {
+		s, reload, err = read(ctx)
+		return s, err
+	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s.History = transfer.NewHistory(e.call)
 	s.Streams = e.streams()
 	isLibrary := !e.request.Results.Sync
 	if isLibrary && e.request.Output.Table {
-		return nil, e.call.Usage("a folder of videos may take several jobs, so it has no single table. Leave out -o csv.")
+		return nil, nil, e.call.Usage("a folder of videos may take several jobs, so it has no single table. Leave out -o csv.")
 	}
 	if s.Rows == nil && e.request.Output.Table {
-		return nil, e.call.Usage("--sync keeps no output of files, so -o csv would lack those that are up to date. " +
+		return nil, nil, e.call.Usage("--sync keeps no output of files, so -o csv would lack those that are up to date. " +
 			`Instead of --each, list them as lines: --lines FILE --files "{}"`)
 	}
-	return s, s.Check(e.call)
+	return s, reload, s.Check(e.call)
 }
 
 // commandSeries returns the series of a typed command.
-func (e *Executor) commandSeries(ctx context.Context) (*series.Series, error) {
+func (e *Executor) commandSeries(ctx context.Context) (*series.Series, series.Reload, error) {
 	job, err := typed.NewOutline(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	e.inputOrder = job.Listed
 	s := &series.Series{Survey: job.Survey, Outline: job.Spec, Load: job.Load, Into: e.request.ResultDir()}
 	if job.Rows != nil {
 		s.Rows = e.seriesRows(job.Rows)
 	}
-	return s, nil
+	return s, job.Reload, nil
 }
 
 // seriesRows adds to typedRows the identity of the list file and of the files that stdout and stderr are redirected to.
@@ -99,21 +103,30 @@ func statStream(stream io.Writer) fs.FileInfo {
 }
 
 // jobFileSeries returns the series of a job file or recipe.
-func (e *Executor) jobFileSeries(ctx context.Context) (*series.Series, error) {
+func (e *Executor) jobFileSeries(ctx context.Context) (*series.Series, series.Reload, error) {
 	given, err := e.readOperands(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if given.LibraryDir(e.call) != "" {
-		return e.videoFolderSeries(given)
+		s, err := e.videoFolderSeries(given)
+		return s, nil, err
 	}
 	s, file := &series.Series{}, &given.Files[0]
 	file.Adjust = func(o *jobfile.Options) { o.Survey = &s.Survey }
 	s.Outline, err = e.loadSingleJob(ctx, given)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	s.Into = e.loader.ResultDir(s.Outline)
+	reload := func() (_ *task.Spec, now jobfile.Survey, _ error) {
+		file.Adjust = func(o *jobfile.Options) { o.Survey = &now }
+		jobs, diags := e.loader.LoadFile(ctx, file, given.ValuesFor(0))
+		if len(diags) > 0 {
+			return nil, now, loader.BadJobFile(loader.RenderDiagnostics(e.call, file, diags))
+		}
+		return jobs[0].Spec, now, nil
+	}
 	var linted sync.Once
 	s.Load = func(items []string) (*task.Spec, error) {
 		file.Adjust = func(o *jobfile.Options) { o.List = &itemlist.List{Items: items} }
@@ -125,7 +138,7 @@ func (e *Executor) jobFileSeries(ctx context.Context) (*series.Series, error) {
 		jobs[0].Spec.Into = s.Outline.Into
 		return jobs[0].Spec, nil
 	}
-	return s, nil
+	return s, reload, nil
 }
 
 // videoFolderSeries returns the series for converting a folder of videos.

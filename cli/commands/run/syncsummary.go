@@ -18,8 +18,12 @@ import (
 // itemNoun returns the word that messages use for an item of the series.
 func itemNoun(s *series.Series) string {
 	switch {
-	case s.Rows == nil:
+	case s.Rows == nil && len(s.Folders) == 0:
 		return "file"
+	case s.Rows == nil && len(s.Folders) >= len(s.Files):
+		return "folder"
+	case s.Rows == nil:
+		return "item"
 	case s.IsSingle():
 		return "command"
 	case len(s.Rows.Columns) == 0:

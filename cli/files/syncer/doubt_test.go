@@ -41,9 +41,7 @@ func TestVerdictDoesNotOutlastAChangeThatAnEarlierReleaseHasSeen(t *testing.T) {
 	w.checker = textChecker{}
 	w.wantRun(Summary{Done: 1})
 	w.write("a.out", "w(")
-	w.checker = nil
-	w.wantRun(Summary{Done: 1})
-	w.checker = textChecker{}
+	w.retagAsEarlierReleases()
 	w.wantRun(oneDoubtful)
 }
 

@@ -35,6 +35,22 @@ func (d *Delivery) ExpectEmptyFolders(item string, paths []string) {
 	}
 }
 
+// copyEmptyFolders gives the source at the path to the empty folders of the source at from. Its results must have kept their paths.
+func (m *manifest) copyEmptyFolders(from, to string) {
+	if e := m.lookup(from+emptyFoldersSuffix, stateEmptyFolders); e != nil {
+		m.put(entry{path: to + emptyFoldersSuffix, state: stateEmptyFolders, note: e.note})
+	}
+}
+
+// dropOrphanedEmptyFolders deletes the lists of empty folders whose sources have left the manifest.
+func (m *manifest) dropOrphanedEmptyFolders() {
+	for _, e := range m.entries {
+		if e.state == stateEmptyFolders && m.entries[strings.TrimSuffix(e.path, emptyFoldersSuffix)] == nil {
+			m.drop(*e)
+		}
+	}
+}
+
 // restoreEmptyFolders creates the missing empty folders of the items whose results have arrived, unless the user has deleted those.
 func (r *syncRun) restoreEmptyFolders() (first error) {
 	for _, e := range r.manifest.entries {

@@ -43,6 +43,7 @@ func (m *mover) followMoves(ctx context.Context, pending []Item) []Item {
 	m.refilter(ctx)
 	m.followFiles(ctx)
 	m.refilter(ctx)
+	m.manifest.dropOrphanedEmptyFolders()
 	return m.pending
 }
 
@@ -161,6 +162,7 @@ func (m *mover) followDir(ctx context.Context, from, to string) {
 		moved := *e
 		moved.path = path
 		moved.Stamp = cmp.Or(stamps[path], e.Stamp)
+		m.manifest.copyEmptyFolders(e.path, path)
 		m.manifest.remove(e.path)
 		m.manifest.put(moved)
 		m.changed = true

@@ -19,7 +19,7 @@ func (s *syncCapturer) sweep(folder string, flags ...string) syncLine {
 	)
 	line := syncLine{
 		Folder:    folder,
-		Args:      slices.Concat([]string{"run", "--sync", "--csv", "grid.csv"}, flags, []string{"--", "sh", "fit.sh", "{model}", "{steps}"}),
+		Args:      slices.Concat([]string{"run", "--sync", "--here", "--csv", "grid.csv"}, flags, []string{"--", "sh", "fit.sh", "{model}", "{steps}"}),
 		Failed:    []string{"broken"},
 		NewSource: "grid.csv",
 		NewItem:   "new",
@@ -96,7 +96,7 @@ func (s *syncCapturer) emptyResult() syncLine {
 	s.putScans()
 	s.put("scans/empty.png", "third scan\n", time.Hour)
 	s.put("text/empty.txt", "", time.Minute)
-	s.run(line.Args, exit.Done, "scans/a.png", "scans/b c.png")
+	s.run(adopting(line), exit.Bad, "scans/a.png", "scans/b c.png")
 	return line
 }
 
@@ -107,8 +107,8 @@ func (s *syncCapturer) cutVideo() syncLine {
 	line.Doubtful = []string{result}
 	line.Made = slices.DeleteFunc(line.Made, func(made string) bool { return made == result })
 	s.check(os.Truncate(s.create(result), 600))
-	s.run(line.Args, exit.Done)
+	s.run(line.Args, exit.Bad)
 	s.check(os.Remove(s.create(source)))
-	s.run(line.Args, exit.Done)
+	s.run(line.Args, exit.Bad)
 	return line
 }

@@ -115,6 +115,11 @@ func (s *syncCapturer) run(args []string, wantCode int, wantItems ...string) {
 	}
 }
 
+// adopting returns the arguments for the one run that adopts the existing results of a line.
+func adopting(line syncLine) []string {
+	return slices.Insert(slices.Clone(line.Args), 1, "--skip-existing")
+}
+
 // mixed has results that the line has made, one that it has adopted, and an item that has failed.
 func (s *syncCapturer) mixed() syncLine {
 	line := scanLine("mixed")
@@ -124,7 +129,7 @@ func (s *syncCapturer) mixed() syncLine {
 	s.put("scans/damaged.png", "damaged\n", time.Hour)
 	s.put("scans/adopted.png", "third scan\n", time.Hour)
 	s.put("text/adopted.txt", "typed by hand\n", time.Minute)
-	s.run(line.Args, exit.Bad, "scans/a.png", "scans/b c.png", "scans/damaged.png")
+	s.run(adopting(line), exit.Bad, "scans/a.png", "scans/b c.png", "scans/damaged.png")
 	return line
 }
 

@@ -58,12 +58,15 @@ type syncLine struct {
 	ReusedResult string `json:"reused_result,omitempty"`
 }
 
+// placeFlags are the flags by which the captured lines say which files they read.
+var placeFlags = []string{"--files", "--results", "--here"}
+
 // command returns the arguments that run the line once more.
 func (l syncLine) command() []string {
 	if l.Schedule != "" {
 		return []string{"schedule", "trigger", l.Schedule, "--wait"}
 	}
-	namesNoPlace := slices.Contains(l.Args, "--") && !slices.ContainsFunc(l.Args, func(arg string) bool { return arg == "--files" || arg == "--results" })
+	namesNoPlace := slices.Contains(l.Args, "--") && !slices.ContainsFunc(l.Args, func(arg string) bool { return slices.Contains(placeFlags, arg) })
 	if namesNoPlace { // the upgrade step, which must run no row again
 		return slices.Insert(slices.Clone(l.Args), 1, "--here")
 	}

@@ -52,6 +52,26 @@ func TestProcFolders(t *testing.T) {
 			lanjobs run -q --name folders --sync --each 'in/*/' --results '{/}.tar' -- sh -c "$hold; tar cf {/}.tar {}" 2> said &
 			await began; mkdir in/new; touch go; wait $!; echo $?; grep -o 'in/[^ ]* waits\|[0-9]* waiting' said`,
 			"1\nin/new waits\n1 waiting\n"},
+		"input that arrives during the run": {`mkdir lib; echo 1 > lib/old; echo 1 | tee in/a.1.cfg > in/b.1.cfg
+			line() { lanjobs run -q --name input --sync --each 'in/*.txt' --files lib --files '{.}.*.cfg' --results 'out/{/}' -- sh -c "$hold; cp {} out/"; }
+			line 2> said & await began; echo 2 | tee lib/new > in/a.2.cfg; touch go; wait $!; echo $?; grep -o 'in/a.2.cfg, lib/new changed' said; line; echo $?`,
+			"1\nin/a.2.cfg, lib/new changed\n0\n"},
+		"compared input that arrives during the run": {`line() { lanjobs run -q --name compared --sync --here --files in -- sh -c "$hold"; }
+			line 2> said & await began; echo c > in/c.txt; touch go; wait $!; echo $?; grep -o 'in/c.txt changed' said; line; echo $?`,
+			"1\nin/c.txt changed\n0\n"},
+		"input of a job file that arrives during the run": {`mkdir lib; echo 1 > lib/old
+			printf '%s\n' 'name: arrival' 'files: [lib]' 'shards: {files: ["in/*"]}' 'results: ["out/*"]' "run: $hold; mkdir -p out; cp \$LANJOBS_ITEM out/" > job.yaml
+			lanjobs run -q --sync job.yaml 2> said & await began; echo 2 > lib/new; touch go; wait $!; echo $?; grep -o 'lib/new changed' said`,
+			"1\nlib/new changed\n"},
+		"failed folder that chmod repairs": {`mkdir in/p; echo true > in/p/build
+			lanjobs run --name repaired --schedule 300d --sync --each 'in/*/' --results '{/}.log' -- sh -c '{}/build && echo built > {/}.log' > /dev/null
+			lanjobs schedule trigger repaired --wait > /dev/null; echo $?; chmod +x in/p/build
+			lanjobs run --name repaired --dry-run --sync --each 'in/*/' --results '{/}.log' -- sh -c '{}/build && echo built > {/}.log' | grep -o 'for 1 folder\|it has changed'`,
+			"1\nfor 1 folder\nit has changed\n"},
+		"typed with a follower": {`printf '%s\n' 'name: mover' 'schedule: {after: moving}' "run: mv $PWD/in $PWD/gone" > mover.yaml; lanjobs submit mover.yaml > /dev/null
+			lanjobs run -q --name moving --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/} 2> said; echo $?; lanjobs ls | grep -c ^mover
+			$(grep -o 'lanjobs schedule trigger.*' said) --wait > /dev/null; cat gone/a.txt out/a.txt`,
+			"0\n0\na\na\n"},
 		"schedule with a follower": {`mkdir out; echo half > out/a.txt; set -- --name watched --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/}
 			printf '%s\n' 'name: follower' 'schedule: {after: watched}' "run: touch $PWD/followed" > follower.yaml
 			trigger() { lanjobs schedule trigger watched --wait > /dev/null; echo $?; }

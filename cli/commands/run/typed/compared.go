@@ -13,9 +13,6 @@ import (
 // addCompared adds the files of --sync --here --files to r.Names, so that they are checked for changes without being sent. To get exactly
 // the files that --files would send, it loads a job that does send them. That also fills load.Survey with each row's files.
 func (r *Rows) addCompared(c *command.Call, req *request.Request, sending jobFile, load jobfile.Options) error {
-	sending.Files = req.Files.Compared
-	sending.Workdir = ""
-	sending.MissingWorkdir = ""
 	job, err := loadFile(c, &sending, load)
 	if err != nil {
 		return err
@@ -33,4 +30,13 @@ func (r *Rows) addCompared(c *command.Call, req *request.Request, sending jobFil
 		}
 	}
 	return nil
+}
+
+// sendingCompared returns a copy of the job file that sends the files which --here --files only compares. Loading it lists them.
+func (f *jobFile) sendingCompared(req *request.Request) jobFile {
+	sending := *f
+	sending.Files = req.Files.Compared
+	sending.Workdir = ""
+	sending.MissingWorkdir = ""
+	return sending
 }
