@@ -2,12 +2,9 @@ package syncer
 
 import (
 	"io/fs"
-	"os"
 	"strings"
 	"testing"
 	"time"
-
-	"lanjobs/task/folders/replaced"
 )
 
 // duringTheJob lets something happen once, after the task has read its source.
@@ -103,24 +100,6 @@ func TestSourcesThatMustBeUploadedGetSeveralJobs(t *testing.T) {
 	w.write("a.src", "12345")
 	w.write("b.src", "1")
 	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 2})
-}
-
-func TestKeptFileIsASourceOnlyIfTheInvocationNamesItsFolder(t *testing.T) {
-	w := syncedWorld(t, "%.out")
-	w.must(os.MkdirAll(w.path(replaced.DirName), 0o777))
-	w.write(replaced.DirName+"/b.src", "1")
-	f, err := Open(t.Context(), w.cfg)
-	w.must(err)
-	defer f.Close()
-	none := func(string) ([]string, bool) { return nil, false }
-	items := []Item{{Name: "b.src", Path: w.path(replaced.DirName + "/b.src")}}
-	for dir, want := range map[string]Action{w.in: LeaveOut, w.path(replaced.DirName): Start} {
-		plan, err := f.Plan(t.Context(), Invocation{Dirs: []string{dir}, Items: items, Results: none})
-		w.must(err)
-		if s := plan.Steps[0]; s.Action != want || s.Why == "" {
-			t.Errorf("from %s: %+v", dir, s)
-		}
-	}
 }
 
 func TestFailedTaskWhoseSourceHasChanged(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -180,7 +181,7 @@ func (s *story) calmRun() Summary {
 // moveAwayFiles removes the user's own files from among the results, as a message advises.
 func (s *story) moveAwayFiles(kind string) {
 	for name, text := range contentsIn(WithoutLinks(s.cfg.Dir)) {
-		if strings.HasPrefix(text, kind) && !isInReplaced(name) {
+		if strings.HasPrefix(text, kind) && !replaced.Contains(name) {
 			s.tell("moves %s away", name)
 			s.remove(name)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"path"
 	"path/filepath"
 	"slices"
 
@@ -14,8 +15,13 @@ import (
 )
 
 // An item may make fewer results than last time, as when a document has lost pages. This file keeps the obsolete results from passing for up to date.
-// They leave a result folder that only the item's task fills. Elsewhere the names may carry a date or a version, and the user may collect
-// such results, so they stay, and the run lists them.
+// They move to .lanjobs-replaced in three cases:
+//
+//   - The task has made only files that it made last time too.
+//   - They are in a result folder that only this task fills, and the new folder has a name that it had last time.
+//   - They are in the way of a new result, as when a file has become a folder.
+//
+// Otherwise the names may carry a date or a version, and the user may collect such results, so they stay, and the run lists them.
 
 // historyTag is the change tag (Touched) of an old result from before the item's last run. Such a file was already dealt with, and stays.
 const historyTag = -1
@@ -38,9 +44,11 @@ func (e *entry) lastResults() []snapshot {
 // obsoleteResult is a file that an item has made in its last run, but not in this one.
 type obsoleteResult struct {
 	*file
-	name      string // its path in the manifest
-	mayMove   bool
-	isVersion bool // all new results have other names
+	name       string // its path in the manifest
+	top        string // the result folder that has it, if only its item fills that; otherwise ""
+	mayMove    bool
+	isInTheWay bool // of a new result
+	isVersion  bool // all new results have other names
 }
 
 // ownFolders returns the manifest paths of the folders that Result.Folder names.
@@ -53,15 +61,38 @@ func (d *Delivery) ownFolders(results []Result) []string {
 // it may be moved away. Outside ownFolders, it looks only at the last run. Files that all tasks get are left out.
 func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, results []snapshot, ownFolders []string) (all []obsoleteResult) {
 	run := d.run
-	isInOwnFolder := func(c snapshot) bool {
-		return slices.ContainsFunc(ownFolders, func(dir string) bool { return names.IsBelow(c.path, dir) })
+	ownFolderOf := func(c snapshot) string {
+		i := slices.IndexFunc(ownFolders, func(dir string) bool { return names.IsBelow(c.path, dir) })
+		if i < 0 {
+			return ""
+		}
+		return ownFolders[i]
 	}
 	isSource := func(c snapshot) bool { return c.path == e.path }
 	results = slices.DeleteFunc(slices.Clone(results), isSource)
-	inOwnFolders := slices.DeleteFunc(e.allResults(), func(c snapshot) bool { return isSource(c) || !isInOwnFolder(c) })
-	earlier := slices.Concat(e.lastResults(), inOwnFolders, d.fetchedByHand(ownFolders))
-	hasOldName := func(c snapshot) bool { return len(run.paths.findIn(c.path, earlier)) > 0 }
-	isVersion := len(results) > 0 && !slices.ContainsFunc(results, hasOldName)
+	last := e.lastResults()
+	inOwnFolders := slices.DeleteFunc(e.allResults(), func(c snapshot) bool { return isSource(c) || ownFolderOf(c) == "" })
+	earlier := slices.Concat(last, inOwnFolders, d.fetchedByHand(ownFolders))
+	if len(earlier) == 0 {
+		return nil
+	}
+
+	oldNames := 0
+	isRenewed := map[string]bool{}           // by own folder
+	isRetry := run.manifest.reopened[e.path] // two attempts of one task are never a collection
+	lastTree, newTree := newFileTree(last), newFileTree(results)
+	for _, c := range results {
+		hasOldName := len(run.paths.findIn(c.path, last)) > 0
+		if hasOldName {
+			oldNames++
+		}
+		if hasOldName || isRetry || lastTree.clashesWith(c.path) {
+			isRenewed[ownFolderOf(c)] = true
+		}
+	}
+	isVersion := len(results) > 0 && oldNames == 0
+	isFewerOfTheSame := len(results) > 0 && oldNames == len(results)
+
 	seen := map[string]bool{}
 	for _, old := range earlier {
 		isInput := run.inv.IsShared != nil && run.inv.IsShared(run.paths.abs(old.path))
@@ -73,10 +104,39 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 		if err != nil || isDir(there.path) {
 			continue
 		}
-		mayMove := isInOwnFolder(old) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, earlier))
-		all = append(all, obsoleteResult{there, old.path, mayMove, isVersion})
+		s := obsoleteResult{file: there, name: old.path, isVersion: isVersion, isInTheWay: newTree.clashesWith(old.path)}
+		isSurplus := isFewerOfTheSame && !run.cfg.keepsNone()
+		if folder := ownFolderOf(old); folder != "" {
+			s.top, isSurplus = run.paths.abs(folder), isRenewed[folder]
+		}
+		s.mayMove = (isSurplus || s.isInTheWay) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, earlier))
+		all = append(all, s)
 	}
 	return all
+}
+
+// fileTree has the manifest paths of some files, and of the folders above them.
+type fileTree struct{ files, folders map[string]bool }
+
+func newFileTree(files []snapshot) fileTree {
+	tree := fileTree{map[string]bool{}, map[string]bool{}}
+	for _, c := range files {
+		tree.files[c.path] = true
+		for dir := path.Dir(c.path); !tree.folders[dir]; dir = path.Dir(dir) {
+			tree.folders[dir] = true
+		}
+	}
+	return tree
+}
+
+// clashesWith reports whether the tree has a folder in place of a file, or a file in place of one of its folders.
+func (t fileTree) clashesWith(file string) bool {
+	for dir := path.Dir(file); dir != path.Dir(dir); dir = path.Dir(dir) {
+		if t.files[dir] {
+			return true
+		}
+	}
+	return t.folders[file]
 }
 
 // fetchedByHand returns the files in some folders that have a receipt from a job of this manifest. If get or retry has delivered such a file,
@@ -115,7 +175,7 @@ func (d *Delivery) moveObsolete(e *entry, all []obsoleteResult) {
 			continue
 		}
 		if s.mayMove && s.isUnchanged() {
-			isMoved[s.name] = r.replaced.remove(s.path) == nil // otherwise it is named like the others that stay
+			isMoved[s.name] = r.replaced.kept.MoveAside(s.path, s.top, nil) == nil // otherwise it is named like the others that stay
 		}
 		switch {
 		case isMoved[s.name]:
@@ -126,7 +186,9 @@ func (d *Delivery) moveObsolete(e *entry, all []obsoleteResult) {
 			r.leftObsolete = append(r.leftObsolete, s.name)
 		}
 	}
-	e.oldResults = slices.DeleteFunc(e.oldResults, func(c snapshot) bool { return isMoved[c.path] })
+	isGone := func(c snapshot) bool { return isMoved[c.path] }
+	e.results = slices.DeleteFunc(slices.Clone(e.results), isGone)
+	e.oldResults = slices.DeleteFunc(slices.Clone(e.oldResults), isGone)
 }
 
 // isResultOfAnother reports whether an item other than e has a result at path, or this delivery expects a result there.
@@ -149,7 +211,7 @@ func (d *Delivery) HasMade(item string, result Result) bool {
 // reportObsolete prints which earlier results were not made again, and whether they were moved away or have stayed.
 func (r *syncRun) reportObsolete() {
 	if len(r.movedObsolete) > 0 {
-		r.cfg.Say("%s", ObsoleteNote(r.movedObsolete, r.replaced.kept, r.cfg.keepsNone()))
+		r.cfg.Warn("%s", ObsoleteWarning(r.movedObsolete, r.replaced.kept))
 	}
 	if len(r.maybeObsolete) > 0 {
 		r.cfg.Say("lanjobs: note: %s keeps %s that the command seems not to have made again: %s.", task.ShowFile(r.cfg.Dir),
@@ -161,11 +223,8 @@ func (r *syncRun) reportObsolete() {
 	}
 }
 
-// ObsoleteNote tells the user about the files that have left their result folders, with or without --sync.
-func ObsoleteNote(files []string, keptIn replaced.Folder, keepsNone bool) string {
-	fate := "The earlier content is in " + keptIn.Show() + "."
-	if keepsNone {
-		fate = "With --keep-replaced 0, the earlier content is not kept."
-	}
-	return fmt.Sprintf("lanjobs: note: removed %s that the command no longer makes: %s. %s", wording.Count(len(files), "earlier result"), showPaths(files), fate)
+// ObsoleteWarning tells the user about the files that were moved aside, with or without --sync.
+func ObsoleteWarning(files []string, keptIn replaced.Folder) string {
+	return fmt.Sprintf("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them.",
+		wording.Count(len(files), "earlier result"), keptIn.Show(), showPaths(files))
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"lanjobs/task/folders/replaced"
 )
 
 // This file lets the user of a story leave work half done.
@@ -65,7 +67,7 @@ func (s *story) interruptACopy() {
 	texts := contentsIn(next)
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		whole := texts[name]
-		if !s.delivered[whole] || isInReplaced(name) {
+		if !s.delivered[whole] || replaced.Contains(name) {
 			continue
 		}
 		part := whole[:1+s.rand.IntN(len(whole)-2)]
@@ -85,7 +87,7 @@ func (s *story) interruptACopy() {
 // brokenResults returns the names of the files among the results that are not whole.
 func (s *story) brokenResults() (names []string) {
 	for name, text := range contentsIn(WithoutLinks(s.cfg.Dir)) {
-		if s.broken[text] && !isInReplaced(name) {
+		if s.broken[text] && !replaced.Contains(name) {
 			names = append(names, name)
 		}
 	}

@@ -2,9 +2,7 @@ package transfer
 
 import (
 	"context"
-	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -124,15 +122,14 @@ func (r *Results) staleFilesInFolders(list []apitype.ResultView) []string {
 		return nil
 	}
 	var stale []string
-	visit := func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() && !isListed[name] && r.History.HasDelivered(filepath.Join(r.Into, name)) {
-			stale = append(stale, name)
+	for _, folder := range literalResults(r.Sources.Spec()) {
+		if !hasResults[folder] {
+			continue
 		}
-		return nil
-	}
-	for _, name := range literalResults(r.Sources.Spec()) {
-		if hasResults[name] {
-			_ = fs.WalkDir(os.DirFS(r.Into), name, visit) // visit returns no error
+		for _, name := range r.filesIn(folder, nil) {
+			if !isListed[name] && r.History.HasDelivered(filepath.Join(r.Into, name)) {
+				stale = append(stale, name)
+			}
 		}
 	}
 	return sortedSet(stale)

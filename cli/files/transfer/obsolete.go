@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -11,17 +12,19 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/glob"
 	"lanjobs/task/text/wording"
 )
 
 // A result folder that a single task fills is a unit, such as a git repository, which a stale file would corrupt. So once the whole folder
-// has arrived, the files that lanjobs delivered there earlier and that are no longer results are removed. They are backed up like replaced
-// files.
+// has arrived, the files that lanjobs delivered there earlier and that are no longer results move to .lanjobs-replaced. But if the new result
+// has none of the folder's earlier names, the user collects files there, such as dated backups, and they stay.
 
 // ResultSet is a set of result names, each of a file or a folder.
 type ResultSet map[string]bool
@@ -97,49 +100,153 @@ func (s ResultSet) FolderOf(f task.File) string {
 	return ""
 }
 
-// removeObsolete removes the files that are no longer results from each completely delivered folder of ExclusiveResults. That needs Force or a
-// BuildStep, unless this command has delivered the file itself. It returns an error if a folder remains a mix of two attempts of its task. list
-// has all results of the selected tasks.
+// predecessor says what a result has found at its destination. A larger value says more about its folder.
+type predecessor int
+
+const (
+	noPredecessor predecessor = iota
+	unknownFile               // another content, without a receipt; the job has not sent it
+	earlierResult
+)
+
+// notePredecessor records what a result has found at its destination. Call it before the result gets its receipt.
+func (r *Results) notePredecessor(in *incoming, isEqual bool) {
+	receipt := r.History.ReceiptAt(in.path)
+	isFetchedAgain := isEqual && receipt.Job == r.Job
+	switch {
+	case receipt.Sum != "" && !isFetchedAgain:
+		r.predecessors.LoadOrStore(in.Name, earlierResult)
+	case receipt.Sum == "" && !isEqual && in.role == roleNone:
+		r.predecessors.LoadOrStore(in.Name, unknownFile)
+	}
+}
+
+// foldedNames returns the set of the names in a list. They are folded, because a disk may keep the case of an earlier name.
+func foldedNames(list []apitype.ResultView) map[string]bool {
+	isListed := map[string]bool{}
+	for _, v := range list {
+		isListed[syncer.Fold(v.Name)] = true
+	}
+	return isListed
+}
+
+// removeObsolete moves the files that are no longer results out of each completely delivered folder of ExclusiveResults. It returns an error
+// if a folder may remain a mix of two runs. list has all results of the selected tasks.
 func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView) (err error) {
 	if r.Sources == nil {
 		return nil
 	}
-	exclusive := ExclusiveResults(r.Sources.spec)
-	isListed := map[string]bool{} // folded, because a disk may keep the case of an earlier name
-	for _, v := range list {
-		isListed[syncer.Fold(v.Name)] = true
-	}
-	var removed, left []string
-	for _, folder := range r.completeFolders(exclusive, list) {
+	exclusive, isListed := ExclusiveResults(r.Sources.spec), foldedNames(list)
+	folders := r.completeFolders(exclusive, list)
+	var moved, ofOtherAttempt, unknown []string
+	for _, folder := range slices.Sorted(maps.Keys(folders)) {
 		for _, name := range r.filesIn(folder, exclusive) {
-			_, wasCopied := r.copied.Load(name)
-			isAllowed := r.Force || r.Step != nil || wasCopied
 			if isListed[syncer.Fold(name)] {
 				continue
 			}
-			if !isAllowed && r.isOfOtherAttempt(name) && r.mayRemove(ctx, name) {
-				left = append(left, name)
+			_, wasCopied := r.copied.Load(name)
+			mayLeave := false
+			switch {
+			case r.Step != nil, wasCopied, r.Force && (folders[folder] == earlierResult || r.isOfOtherAttempt(name)):
+				mayLeave = r.mayRemove(ctx, name)
+			case r.isOfOtherAttempt(name) && r.mayRemove(ctx, name):
+				ofOtherAttempt = append(ofOtherAttempt, name)
+			case folders[folder] == unknownFile && r.Sources.roleOf(filepath.Join(r.Into, name)) == roleNone:
+				unknown = append(unknown, name)
 			}
-			if !isAllowed || !r.mayRemove(ctx, name) {
+			if !mayLeave {
 				continue
 			}
-			if failure := r.remove(name); failure != nil {
+			if failure := r.moveAside(name, filepath.Join(r.Into, folder)); failure != nil {
 				err = fmt.Errorf("%s is no longer a result, and cannot be removed: %w", task.ShowFile(name), failure)
 				continue
 			}
-			removed = append(removed, name)
+			moved = append(moved, name)
 		}
 	}
-	if len(removed) > 0 && r.Step == nil { // the program of a step has deleted them itself
-		r.Call.Report.Note("%s", syncer.ObsoleteNote(removed, replaced.Folder{Dir: r.Into}, r.Expiry.keepsNone()))
-	}
-	if len(left) > 0 && err == nil {
+	r.warnOfMoved(moved)
+	return cmp.Or(err, r.mixedFolderError(ofOtherAttempt, unknown))
+}
+
+// mixedFolderError returns the error for the surplus files that have stayed in result folders, or nil if there are none.
+func (r *Results) mixedFolderError(ofOtherAttempt, unknown []string) error {
+	const shown = 5
+	show := func(names []string) string { return wording.FirstFew(task.Map(names, task.ShowFile), shown, ", ") }
+	switch {
+	case len(ofOtherAttempt) > 0:
 		r.leftOlder.Store(true)
-		const shown = 5
-		names := wording.FirstFew(task.Map(left, task.ShowFile), shown, ", ")
-		return task.NewProblem(task.ErrConflict, "a result folder also has files of another run of its task: "+names+".", r.forceHint(left).String())
+		return task.NewProblem(task.ErrConflict, "a result folder also has files of another run of its task: "+show(ofOtherAttempt)+".",
+			r.forceHint(ofOtherAttempt).String())
+	case len(unknown) > 0:
+		return task.NewProblem(task.ErrConflict, "the results have arrived, but their folder also has "+wording.Count(len(unknown), "file")+
+			" that this job has not made: "+show(unknown)+". lanjobs has no record of that folder, so it cannot tell which are out of date.",
+			"Delete those that are. To collect files in a folder, end its name in the results with /")
 	}
-	return err
+	return nil
+}
+
+func (r *Results) warnOfMoved(names []string) {
+	if len(names) > 0 && r.Step == nil { // the program of a step has deleted them itself
+		r.Call.Report.Warn("%s", syncer.ObsoleteWarning(names, replaced.Folder{Dir: r.Into}))
+	}
+}
+
+// clearWay makes room for the results that were a folder last time and are a file now, or the other way round. What it may not remove
+// stays, and the delivery of that result reports it.
+func (r *Results) clearWay(ctx context.Context, results []apitype.ResultView, tried map[string]bool) {
+	mayReplace := r.Force || r.Step != nil || r.Gate != nil
+	if !mayReplace || r.Sources == nil || r.Aside != "" {
+		return
+	}
+	isListed := sync.OnceValue(func() map[string]bool { return foldedNames(results) })
+	var moved []string
+	for _, v := range results {
+		name := r.NameOf(v)
+		if tried[name] || r.isCopied(v) || v.Stopped != "" || v.IsFolder() {
+			continue
+		}
+		obstacle := r.obstacleTo(name)
+		if obstacle == "" {
+			continue
+		}
+		for _, file := range r.filesIn(obstacle, nil) {
+			isObsolete := r.Gate == nil && !isListed()[syncer.Fold(file)] && r.mayRemove(ctx, file) // --sync has moved its own
+			if isObsolete && r.moveAside(file, "") == nil {
+				moved = append(moved, file)
+				r.predecessors.Store(name, earlierResult)
+			}
+		}
+		replaced.RemoveEmptyFolders(filepath.Join(r.Into, obstacle))
+	}
+	r.warnOfMoved(moved)
+}
+
+// obstacleTo returns the folder that has the name of a result, or the file that has the name of one of its folders, or "".
+func (r *Results) obstacleTo(result string) string {
+	for name := result; name != "." && filepath.IsLocal(name); name = path.Dir(name) {
+		info, err := r.lstat(name)
+		switch {
+		case err != nil:
+		case name == result && info.IsDir(), name != result && info.Mode().IsRegular():
+			return name
+		default:
+			return ""
+		}
+	}
+	return ""
+}
+
+// lstat describes a file in r.Into. Only the user's own job may follow a symbolic link out of that folder.
+func (r *Results) lstat(name string) (fs.FileInfo, error) {
+	if r.Own {
+		return os.Lstat(filepath.Join(r.Into, name))
+	}
+	root, err := os.OpenRoot(r.Into)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.Lstat(name)
 }
 
 // isOfOtherAttempt reports whether a file was delivered from this job, or from a job with the same work since this one was submitted. A repeated
@@ -150,10 +257,10 @@ func (r *Results) isOfOtherAttempt(name string) bool {
 	return receipt.Job == r.Job || receipt.Work != "" && r.Sources.isWrittenSinceSubmit(file) && receipt.Work == r.Sources.work()
 }
 
-// completeFolders returns the sorted folders of the set whose files have all been delivered, and come from one task that was not told to
-// stop.
-func (r *Results) completeFolders(exclusive ResultSet, list []apitype.ResultView) []string {
-	producers, isUnfit := map[string]shardKey{}, map[string]bool{} // by folder
+// completeFolders returns the folders of the set whose files have all been delivered, and come from one task that was not told to stop.
+// Each has the largest predecessor of its files.
+func (r *Results) completeFolders(exclusive ResultSet, list []apitype.ResultView) map[string]predecessor {
+	folders, producers, isUnfit := map[string]predecessor{}, map[string]shardKey{}, map[string]bool{}
 	for _, v := range list {
 		folder := exclusive.FolderOf(v.File)
 		if folder == "" || !v.IsResult() {
@@ -166,19 +273,22 @@ func (r *Results) completeFolders(exclusive ResultSet, list []apitype.ResultView
 			isUnfit[folder] = true
 		}
 		producers[folder] = producer
+		found, _ := r.predecessors.LoadOrStore(v.Name, noPredecessor)
+		folders[folder] = max(folders[folder], found.(predecessor))
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(producers)), func(folder string) bool { return isUnfit[folder] })
+	maps.DeleteFunc(folders, func(folder string, _ predecessor) bool { return isUnfit[folder] })
+	return folders
 }
 
-// filesIn returns the regular files in and below a result folder, except the results of other tasks.
+// filesIn returns the regular files in and below a result folder, except the results of other tasks, and lanjobs' own files.
 func (r *Results) filesIn(folder string, exclusive ResultSet) (files []string) {
 	_ = fs.WalkDir(os.DirFS(r.Into), folder, func(name string, e fs.DirEntry, err error) error {
-		isOfOtherTask := exclusive[name] && name != folder
+		isSkipped := exclusive[name] && name != folder || glob.IsOwn(path.Base(name))
 		switch {
 		case err != nil: // what cannot be read stays
-		case isOfOtherTask && e.IsDir():
+		case isSkipped && e.IsDir():
 			return fs.SkipDir
-		case !isOfOtherTask && e.Type().IsRegular():
+		case !isSkipped && e.Type().IsRegular():
 			files = append(files, name)
 		}
 		return nil
@@ -187,34 +297,25 @@ func (r *Results) filesIn(folder string, exclusive ResultSet) (files []string) {
 }
 
 // mayRemove reports whether a file is an unchanged result that lanjobs has delivered, and neither a source nor an original edited in place.
-// A BuildStep may only remove a file that it was sent: a parallel step may have delivered the file since.
+// A BuildStep instead removes each file that it was sent, unless that has changed: a parallel step may have delivered the file since.
 func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	file := filepath.Join(r.Into, name)
-	made := r.History.Find(ctx, r.Into, name, "")
-	if made == nil {
-		return false
-	}
 	if r.Step != nil {
-		return r.Sources.hasSent(name, made.Sum)
+		return r.Sources.roleOf(file) != roleNone && r.Sources.hasSent(name, syncer.SumOf(ctx, file))
 	}
 	isEditedOriginal := r.History.ReceiptAt(file).Pass != ""
-	return !isEditedOriginal && !r.Sources.isNamed(file)
+	return !isEditedOriginal && !r.Sources.isNamed(file) && r.History.Find(ctx, r.Into, name, "") != nil
 }
 
-// remove backs up and removes a file that mayRemove has accepted. A target that was sent to its BuildStep gets no backup.
-func (r *Results) remove(name string) error {
-	change := replaced.Replacement{Name: name}
-	change.IsDisposable = func(old replaced.Version) bool { return r.Step != nil && r.Sources.hasSent(name, old.Sum) }
-	dir := r.Into
-	if r.Own {
-		dir, change.Name = filepath.Split(filepath.Join(r.Into, name))
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
+// moveAside calls replaced.Folder.MoveAside for a file that mayRemove has accepted. A file that a BuildStep has deleted gets no backup if
+// lanjobs had delivered it.
+func (r *Results) moveAside(name, top string) error {
+	if _, err := r.lstat(name); err != nil {
 		return err
 	}
-	defer root.Close()
-	change.Root = root
-	_, err = r.replace(r.Into, change)
-	return err
+	file := filepath.Join(r.Into, name)
+	isDisposable := func(old replaced.Version) bool {
+		return r.Step != nil && r.Sources.hasSent(name, old.Sum) && r.History.HasReceipt(file, old.Sum)
+	}
+	return replaced.Folder{Dir: r.Into, Clock: r.Call.Clock}.MoveAside(file, top, isDisposable)
 }

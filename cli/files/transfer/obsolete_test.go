@@ -2,7 +2,10 @@ package transfer
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -25,12 +28,17 @@ func (h *home) fetch(r *Results, st task.StageSpec, results []apitype.ResultView
 	return r.Finish(h.t.Context())
 }
 
+func (h *home) has(name string) bool {
+	_, err := os.Lstat(filepath.Join(h.into, name))
+	return err == nil
+}
+
 func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 	for name, c := range map[string]struct {
 		pattern                  string
 		items                    []string
 		lacksForce, isStep       bool
-		stopped, edit            string
+		stopped, edit, first     string
 		isCut, keepsNone, leaves bool
 	}{
 		"one task":                    {leaves: true},
@@ -41,6 +49,7 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 		"a folder of all items":       {items: []string{"1"}},
 		"the folder above an item":    {pattern: "${LANJOBS_ITEM_DIR}", items: []string{"a/b.zip"}},
 		"the result of another item":  {pattern: "${LANJOBS_ITEM}", items: []string{"a", "a/old"}},
+		"only new names":              {first: "a/tuesday"},
 		"no force":                    {lacksForce: true},
 		"a step that was not sent it": {isStep: true},
 		"a stopped task":              {stopped: "drain"},
@@ -49,10 +58,12 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 	} {
 		h := newHome(t)
 		st := task.StageSpec{Shards: max(len(c.items), 1), Items: c.items, Results: []string{cmp.Or(c.pattern, "a")}}
-		h.must(h.fetch(&Results{}, st, madeFiles("a/old/pack")))
+		h.must(h.fetch(&Results{}, st, madeFiles("a/head", "a/old/pack")))
 		h.put("a/notes", "x")
 		h.put("a/old/pack", cmp.Or(c.edit, "x"))
 
+		var said strings.Builder
+		h.call.Screen.Stderr = &said
 		r := &Results{Job: "j2", Force: !c.lacksForce}
 		if c.isStep {
 			r.Step = &BuildStep{spec: &task.Spec{}}
@@ -60,7 +71,7 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 		if c.keepsNone {
 			r.Expiry = &Expiry{}
 		}
-		results := madeFiles("a/new", "a/last")
+		results := madeFiles(cmp.Or(c.first, "a/head"), "a/last")
 		results[0].Stopped = c.stopped
 		if c.isCut {
 			results[1].Name = "a/notes/last"
@@ -71,8 +82,11 @@ func TestOnlyTheWholeFolderOfOneTaskLosesItsObsoleteFiles(t *testing.T) {
 		if hasLeft := h.read("a/old/pack") == ""; hasLeft != c.leaves || h.read("a/notes") != "x" {
 			t.Errorf("%s: the old result has left: %t, want %t; the user's file has %q", name, hasLeft, c.leaves, h.read("a/notes"))
 		}
-		if isKept := slices.Equal(h.kept(), []string{"x"}); isKept != (c.leaves && !c.keepsNone) {
-			t.Errorf("%s: %q are kept", name, h.kept())
+		if strings.Contains(said.String(), "a/old/pack") != c.leaves {
+			t.Errorf("%s: with -q, it says %q", name, &said)
+		}
+		if isKept := slices.Equal(h.kept(), []string{"x"}); isKept != c.leaves || h.has("a/old") == c.leaves {
+			t.Errorf("%s: %q are kept; the subfolder is there: %t", name, h.kept(), h.has("a/old"))
 		}
 	}
 }
@@ -109,5 +123,53 @@ func TestWorkInPlaceSaysOnceThatItKeepsOriginalsUntilTheUserKeepsNone(t *testing
 		if copies := len(h.kept()); copies != wantsCopies || notes != min(wantsCopies, 1) {
 			t.Errorf("kept %d files and said %q, want %d files, and one note if there are any", copies, &said, wantsCopies)
 		}
+	}
+}
+
+func TestFetchingDatedFilesAgainMovesNone(t *testing.T) {
+	h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"a"}}
+	h.must(h.fetch(&Results{}, st, madeFiles("a/monday")))
+	for range 2 {
+		h.must(h.fetch(&Results{Job: "j2", Force: true}, st, madeFiles("a/tuesday")))
+	}
+	if !h.has("a/monday") {
+		t.Error("a/monday is gone")
+	}
+}
+
+func TestFileBecomesAFolderAndBack(t *testing.T) {
+	h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"m"}}
+	h.must(h.fetch(&Results{}, st, madeFiles("m/fix")))
+	if err := h.fetch(&Results{Job: "j2"}, st, madeFiles("m/fix/a/b")); err == nil || h.read("m/fix") != "x" {
+		t.Fatalf("without --force, got the error %v and %q in the file; want a refusal", err, h.read("m/fix"))
+	}
+	h.must(h.fetch(&Results{Job: "j2", Force: true}, st, madeFiles("m/fix/a/b")))
+	h.must(os.Mkdir(filepath.Join(h.into, "m/fix/empty"), 0o777))
+	h.must(h.fetch(&Results{Job: "j3", Force: true}, st, madeFiles("m/fix")))
+	if h.read("m/fix") != "x" || len(h.kept()) != 2 {
+		t.Errorf("the file has %q, and %q are kept; want both earlier results kept", h.read("m/fix"), h.kept())
+	}
+}
+
+// The folder has no receipts, as after mv.
+func TestSurplusFilesOfAnUnknownFolderAreNamed(t *testing.T) {
+	h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"m"}}
+	h.must(os.Mkdir(filepath.Join(h.into, "m"), 0o777))
+	h.put("m/head", "old")
+	h.put("m/ref", "old")
+	err := h.fetch(&Results{Force: true}, st, madeFiles("m/head"))
+	if !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "m/ref") || h.read("m/head") != "x" || h.read("m/ref") != "old" {
+		t.Errorf("got the error %v, want a conflict that names m/ref, which stays", err)
+	}
+}
+
+func TestStepLosesEachSentFileThatItHasDeleted(t *testing.T) {
+	h := newHome(t)
+	h.must(os.Mkdir(filepath.Join(h.into, "site"), 0o777))
+	h.put("site/old", "mine")
+	st := task.StageSpec{Shards: 1, Results: []string{"site"}, Files: []task.File{resultOf("site/old", "mine").File}}
+	h.must(h.fetch(&Results{Step: &BuildStep{spec: &task.Spec{}}}, st, madeFiles("site/new")))
+	if h.has("site/old") || !slices.Equal(h.kept(), []string{"mine"}) {
+		t.Errorf("site/old has %q, and %q are kept; want it moved aside", h.read("site/old"), h.kept())
 	}
 }

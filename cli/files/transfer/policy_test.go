@@ -89,6 +89,7 @@ func resultOf(name, text string) apitype.ResultView {
 type job struct {
 	writes          string
 	isReport, force bool
+	isOwn           bool
 	keepFor         *time.Duration
 	source          string // its job file
 	item, sent      string // the names of its inputs, or ""
@@ -112,7 +113,7 @@ func (h *home) run(j job) error {
 	if j.namesSent {
 		st.NamedFiles = []string{j.sent}
 	}
-	r := &Results{Call: h.call, Job: "j1", Into: h.into, Force: j.force, History: h.history()}
+	r := &Results{Call: h.call, Job: "j1", Into: h.into, Own: j.isOwn, Force: j.force, History: h.history()}
 	spec := &task.Spec{Dir: h.into, Source: j.source, Stages: []task.StageSpec{st}}
 	if j.stepNames != "" {
 		r.Step = NewBuildStep(spec, h.into, h.call.Clock.Wall())
@@ -148,6 +149,9 @@ func TestOnlyOurOwnUnchangedFileIsReplacedWithoutACopy(t *testing.T) {
 		"report over the user's file": {want: "2", kept: []string{"mine"}, play: func(h *home) error {
 			h.put("out", "mine")
 			return errors.Join(h.run(reports("1")), h.run(reports("2")))
+		}},
+		"report over another command's result": {want: "2", kept: []string{"model"}, play: func(h *home) error {
+			return errors.Join(h.run(job{writes: "model"}), h.run(reports("1")), h.run(reports("2")))
 		}},
 		"report over an edited one": {want: "2", kept: []string{"x"}, play: func(h *home) error {
 			err := h.run(reports("1"))

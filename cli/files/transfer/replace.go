@@ -9,7 +9,8 @@ import (
 
 // commit renames the finished download part to its destination through replaced.Replace, and prints where the backup of the old file is.
 func (r *Results) commit(a *incoming, part string) error {
-	editsInPlace := a.isResult && a.role != roleNone && !r.Step.hasAdded(a.Name)
+	isLastBuild := r.Step.hasAdded(a.Name) && r.History.ReceiptAt(a.path).Sum != ""
+	editsInPlace := a.isResult && a.role != roleNone && !isLastBuild
 	change := replaced.Replacement{Root: a.root, Name: a.name, Draft: part, IsDisposable: r.disposablePredicate(a), IsOriginal: editsInPlace}
 	isSynced := r.Gate != nil && a.into == r.Into
 	var kept replaced.Kept
@@ -50,7 +51,7 @@ func (r *Results) disposablePredicate(a *incoming) func(replaced.Version) bool {
 		return nil
 	}
 	return func(old replaced.Version) bool {
-		isSuperseded := isReport || r.Sources.hasSent(a.Name, old.Sum)
+		isSuperseded := isReport && r.History.ReceiptAt(a.path).IsReport || a.isTarget && r.Sources.hasSent(a.Name, old.Sum)
 		return isSuperseded && r.History.HasReceipt(a.path, old.Sum)
 	}
 }

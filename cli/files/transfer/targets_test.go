@@ -5,10 +5,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest"
 )
 
 func TestStepReplacesTheFilesInAFolderThatItNames(t *testing.T) {
@@ -86,4 +88,40 @@ func TestUntouchedTargetKeepsItsDate(t *testing.T) {
 	if !info.ModTime().Equal(built) {
 		t.Errorf("got the date %v, want %v", info.ModTime(), built)
 	}
+}
+
+func TestSentTargetWithoutAReceiptIsAnnouncedAsAnOriginal(t *testing.T) {
+	h := newHome(t) // it is quiet
+	var said strings.Builder
+	h.call.Screen.Stderr = &said
+	h.put("out", "photo with GPS")
+	h.must(h.run(job{writes: "photo", stepNames: "out"}))
+	if !strings.Contains(said.String(), "originals") {
+		t.Errorf("it says %q, want a note on the original", &said)
+	}
+}
+
+func TestOnlyAStepWritesThroughALinkThatLeavesItsFolder(t *testing.T) {
+	for want, j := range map[string]job{"new": {stepNames: "out"}, "old": {item: "out", force: true}} {
+		h, file := newHome(t), filepath.Join(t.TempDir(), "db")
+		h.must(os.WriteFile(file, []byte("old"), 0o644))
+		systemtest.Symlink(t, file, filepath.Join(h.into, "out"))
+		j.writes, j.isOwn = "new", true
+		h.must(h.run(j))
+		if got, _ := os.ReadFile(file); string(got) != want || h.read("out") != "new" || !slices.Equal(h.kept(), []string{"old"}) {
+			t.Errorf("the linked file has %q, want %q; the result has %q, and %q are kept", got, want, h.read("out"), h.kept())
+		}
+	}
+}
+
+func TestUnreadableTargetIsNotSent(t *testing.T) {
+	h := newHome(t)
+	path := filepath.Join(h.into, "out")
+	h.must(os.WriteFile(path, []byte("old"), 0o200))
+	_, err := os.ReadFile(path) // root and Windows can read it
+	spec := &task.Spec{Dir: h.into, Stages: []task.StageSpec{{Name: "main", Shards: 1, Results: []string{"out"}}}}
+	if isSent := NewBuildStep(spec, h.into, time.Time{}).hasAdded("out"); isSent != (err == nil) {
+		t.Errorf("the target is sent: %t; reading it gives the error %v", isSent, err)
+	}
+	h.must(h.run(job{writes: "new", stepNames: "out"}))
 }

@@ -17,18 +17,24 @@ import (
 // ownFilesOnly lists the code that may rename, truncate or delete files, because none of them is a user's. A place is a folder with its
 // subfolders, a file, or FILE:FUNCTION.
 var ownFilesOnly = []struct{ places, why string }{
-	{"task/folders/replaced", "it keeps a file before it replaces it, and deletes kept ones only when asked"},
-	{"task/system task/folders/datadir", "they are the tools, and their callers are checked"},
+	{"task/folders/replaced", "it keeps a file before it replaces it, and deletes kept ones only for --keep-replaced"},
+	{"cli/files/transfer/replace.go:replace cli/files/syncer/replaced.go:replace", "they pass on --keep-replaced 0"},
+	{"task/system/fileop task/system/fsync/replace.go task/folders/datadir/entry.go:Remove", "they are the tools, and their callers are checked"},
+	{"task/system/localsock", "the file that names the port of a node"},
 	{"node transport", "they write only in the data folder"},
-	{"task/runner", "it writes in the data folder and in private folders; only package preflight enters a workdir"},
+	{"task/runner", "it writes in the data folder, in private folders and in cgroups; the packages that enter a workdir are listed below"},
 	{"task/runner/preflight/links.go task/runner/preflight/script.go task/runner/preflight/setupscript.go", "they write in a private folder"},
+	{"task/runner/preflight/jobfiles.go:writePrivate", "it writes in a private folder"},
 	{"task/runner/preflight/otheruser_unix.go", "it empties the private folder of another user"},
-	{"task/runner/preflight/jobfiles.go:removeDraft cli/files/transfer/download.go", "they write and delete drafts"},
+	{"task/runner/preflight/jobfiles.go:removeDraft cli/files/transfer/download.go:removeTemp", "they ignore a name that is no draft's"},
+	{"cli/files/transfer/download.go:resumePart", "it writes a draft"},
 	{"cli/files/syncer/manifest.go cli/files/syncer/outputcache.go cli/files/syncer/store.go", "the records of --sync"},
-	{"cli/files/syncer/mounts.go cli/files/receipts cli/client/logins.go cli/commands/run/written.go", "a command's files in or beside the data folder"},
+	{"cli/files/syncer/mounts.go cli/files/receipts cli/client/logins.go", "a command's files in or beside the data folder"},
+	{"cli/commands/run/written.go", "the files that a run without a node has rescued beside the data folder; they expire, as in a cluster"},
 	{"cli/files/syncer/file.go:TryWriting cli/commands/run/typed/look.go", "they delete the probe that they have just made"},
 	{"cli/files/blocks cli/jobwork/follow/spool.go cli/commands/jobs/scheduledraft.go cli/commands/upgrade cli/commands/selftest cli/help.go", "temporary files"},
-	{"cli/video cli/commands/intask/video.go cli/commands/intask/selftest.go", "they run as tasks in a private folder"},
+	{"cli/video/join.go cli/video/plan.go cli/video/source.go cli/video/workspace.go", "they run as tasks in a private folder"},
+	{"cli/commands/intask/video.go cli/commands/intask/selftest.go", "they run as tasks in a private folder"},
 	{"cli/localnode cli/system cli/commands/nodeadmin/log.go", "the service, the locks and the log of a node"},
 	{"cli/commands/nodeadmin/serviceinstall.go cli/commands/nodeadmin/joininstall.go", "they install the program itself"},
 	{"cli/packaging", "it builds a release, and is no part of the program"},
@@ -40,7 +46,7 @@ const entersWorkdirs = "task/runner/preflight"
 func TestOnlyReplaceDestroysAFileOfTheUser(t *testing.T) {
 	tier.Medium(t)
 	isUsed := map[string]bool{}
-	for name, text := range sourcesIn(t, "cli node task transport") {
+	for name, text := range sourcesIn(t, "cli fsm main.go node task transport") {
 		helpsTests := strings.HasSuffix(path.Dir(name), "test") && path.Base(path.Dir(name)) != "selftest"
 		if within(name, "cli/tests") || helpsTests {
 			continue
@@ -87,7 +93,7 @@ var destructiveFunctions = map[string]string{
 }
 
 // destructiveMethods are those of os.Root and os.File. They count on any value, because the test knows no types. Remove, Rename and Create
-// are common names, so these count only with the number of arguments that os.Root takes.
+// are common names, so a call counts only with the number of arguments that os.Root takes. A method value always counts.
 var destructiveMethods = map[string]int{"Rename": 2, "Remove": 1, "RemoveAll": 1, "Create": 1, "WriteFile": 3, "Truncate": 1, "OpenFile": 3}
 
 type destructiveUse struct{ function, code string }
@@ -116,7 +122,11 @@ func destructiveUses(t *testing.T, name, text string) (uses []destructiveUse) {
 		for node := range ast.Preorder(decl) {
 			switch node := node.(type) {
 			case *ast.CallExpr:
-				arguments[node.Fun] = node.Args
+				arguments[node.Fun] = append([]ast.Expr{}, node.Args...) // never nil
+			case *ast.Ident:
+				if node.Name == "KeepsNone" { // replaced.Replace then keeps nothing
+					uses = append(uses, destructiveUse{function, node.Name})
+				}
 			case *ast.SelectorExpr:
 				if isDestructive(node, arguments[node], imports) {
 					uses = append(uses, destructiveUse{function, types.ExprString(node)})
@@ -127,6 +137,7 @@ func destructiveUses(t *testing.T, name, text string) (uses []destructiveUse) {
 	return uses
 }
 
+// isDestructive judges a function or method. arguments is nil if it is not called.
 func isDestructive(selector *ast.SelectorExpr, arguments []ast.Expr, imports map[string]string) bool {
 	name := selector.Sel.Name
 	if name == "OpenFile" && len(arguments) == 3 && sparesContent(types.ExprString(arguments[1])) {
@@ -138,7 +149,8 @@ func isDestructive(selector *ast.SelectorExpr, arguments []ast.Expr, imports map
 	}
 	count, isListed := destructiveMethods[name]
 	isOfTime := name == "Truncate" && len(arguments) == 1 && strings.Contains(types.ExprString(arguments[0]), "time.")
-	return isListed && len(arguments) == count && !isOfTime
+	isValue := arguments == nil
+	return isListed && (isValue || len(arguments) == count) && !isOfTime
 }
 
 // sparesContent reports whether a file that is opened with these flags loses nothing that it had.
@@ -152,6 +164,9 @@ func TestRuleSeesEachWayToDestroyAFile(t *testing.T) {
 		`system.Rename(a, b)`:                           true,
 		`each(fileop.TryRemove)`:                        true,
 		`a.root.Remove(name)`:                           true,
+		`each(root.Remove)`:                             true,
+		`Replace(Replacement{KeepsNone: true})`:         true,
+		`timer.Remove()`:                                false,
 		`file.Truncate(0)`:                              true,
 		`dir.OpenFile(name, system.O_WRONLY, 0)`:        true,
 		`system.OpenFile(name, flags, 0)`:               true,

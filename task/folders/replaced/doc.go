@@ -6,6 +6,7 @@
 //	disks.go     finds the store on the file's own disk
 //	workdir.go   keeps a file that a node replaces in a workdir, by a copy
 //	edits.go     holds one copy of a file that the tasks of a stage edit at each run
+//	obsolete.go  moves aside a file that nothing replaces, and removes emptied folders
 //	store.go     gives each kept file its name
 //	owner.go     notes who may let a kept file expire
 //	expire.go    lists, counts and deletes kept files

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/system/fileop"
 	"lanjobs/task/text/wording"
 )
 
@@ -103,22 +101,16 @@ func (f Folder) Expire(after time.Duration, isOwn func(File) bool) (deleted Amou
 		some, failure := other.expireHere(after, ownedBelow(dir, isOwn))
 		deleted = deleted.plus(some)
 		err = cmp.Or(err, failure)
-		if some.Files > 0 && other.removeIfEmpty() {
+		if some.Files > 0 && removeIfEmpty(other.Path()) {
 			f.removePointer(dir)
 		}
 	}
 	some, failure := f.expireHere(after, isOwn)
 	deleted = deleted.plus(some)
 	if deleted.Files > 0 {
-		f.removeIfEmpty()
+		removeIfEmpty(f.Path())
 	}
 	return deleted, cmp.Or(err, failure)
-}
-
-// removeIfEmpty removes the folder's own store if nothing is left in it, and reports whether it has. A link stays.
-func (f Folder) removeIfEmpty() bool {
-	info, err := os.Lstat(f.Path())
-	return err == nil && info.IsDir() && fileop.Remove(f.Path()) == nil
 }
 
 func (f Folder) expireHere(after time.Duration, isOwn func(File) bool) (deleted Amount, err error) {

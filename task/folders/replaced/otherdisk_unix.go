@@ -19,3 +19,9 @@ func diskOf(dir string) string {
 	}
 	return fmt.Sprint(info.Sys().(*syscall.Stat_t).Dev)
 }
+
+// hasOtherLinks reports whether the file at path has more than one name.
+func hasOtherLinks(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Sys().(*syscall.Stat_t).Nlink > 1
+}

@@ -54,6 +54,8 @@ func (e *KeepError) Error() string {
 
 func (e *KeepError) Unwrap() error { return e.Err }
 
+var errIsKept = errors.New("a file in " + DirName + " is never replaced. To work on it, move it out of that folder")
+
 // Replace keeps the file that has a name, and then renames the draft onto it. No other code may overwrite or delete a file of the user.
 // After an error, the old file still has the name, and the caller deletes the draft.
 func Replace(r Replacement) (Kept, error) {
@@ -76,6 +78,9 @@ func (r *Replacement) keepOld() (Kept, error) {
 	}
 	if err != nil {
 		return Kept{}, err
+	}
+	if Contains(filepath.ToSlash(filepath.Join(r.Root.Name(), r.Name))) {
+		return Kept{}, errIsKept
 	}
 	old := &oldFile{Replacement: r, info: info}
 	if old.needsNoCopy() {

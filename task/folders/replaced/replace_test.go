@@ -119,3 +119,23 @@ func TestWriteFileKeepsTheFileThatItReplaces(t *testing.T) {
 		t.Errorf("the file has %q beside the drafts %q, want the new content alone", textOf(path), drafts)
 	}
 }
+
+func TestKeptFileFollowsNoEditUnderAnotherName(t *testing.T) {
+	f := newFolder(t)
+	must(t, os.Link(put(t, f.Dir, "lib/a", "original"), filepath.Join(f.Dir, "a")))
+	_, err := Replace(changeOf(t, f, "a", User))
+	must(t, err)
+	put(t, f.Dir, "lib/a", "edited")
+	wantKept(t, f.Dir, map[string]string{today + "/a": "original"})
+}
+
+func TestKeptFileIsNeverReplaced(t *testing.T) {
+	f := newFolder(t)
+	mustKeep(t, f, "a", "original", User)
+	change := changeOf(t, f, DirName+"/"+today+"/a", User)
+	change.KeepsNone = true
+	if _, err := Replace(change); !errors.Is(err, errIsKept) {
+		t.Errorf("got the error %v, want a refusal", err)
+	}
+	wantKept(t, f.Dir, map[string]string{today + "/a": "original"})
+}

@@ -12,6 +12,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 	"time"
 
@@ -100,6 +101,7 @@ func writePrivate(dir string, f task.File) error {
 	if f.IsFolder() {
 		return createFolder(root, f)
 	}
+	_ = fileop.RemoveIn(root, f.Name) // createFile reports a file that stays
 	return cmp.Or(createFile(root, f.Name, f.Data, modeOf(f)), unlessRefused(root.Chtimes(f.Name, f.Date(), f.Date())))
 }
 
@@ -152,7 +154,8 @@ func (s *Request) writeShared(dir string, f task.File) (done write, err error) {
 		return done, nil
 	}
 	name := f.Name + "." + filepath.Base(s.Dir) + files.Unfinished
-	defer func() { _ = removeDraft(root, name) }() // it is gone after the rename
+	removeDraft(root, name)
+	defer removeDraft(root, name) // it is gone after the rename
 	if err := createFile(root, name, f.Data, modeOf(f)); err != nil {
 		return done, err
 	}
@@ -186,14 +189,7 @@ func createFolder(root *os.Root, f task.File) error { return root.MkdirAll(f.Nam
 // createFile always creates a new file. In a folder that everybody can write to, an existing file could belong to another user, who could
 // then change what this command runs.
 func createFile(root *os.Root, name string, data []byte, mode fs.FileMode) error {
-	create := func() (*os.File, error) { return root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode) }
-	out, err := create()
-	if errors.Is(err, fs.ErrExist) {
-		if err := removeDraft(root, name); err != nil {
-			return err
-		}
-		out, err = create()
-	}
+	out, err := root.OpenFile(name, os.O_CREATE|os.O_EXCL|os.O_WRONLY, mode)
 	if err != nil {
 		return err
 	}
@@ -201,8 +197,12 @@ func createFile(root *os.Root, name string, data []byte, mode fs.FileMode) error
 	return errors.Join(err, unlessRefused(chmod(out, mode)), out.Close())
 }
 
-// removeDraft deletes a file that an attempt has begun to write, under a temporary name or in its private directory.
-func removeDraft(root *os.Root, name string) error { return fileop.RemoveIn(root, name) }
+// removeDraft deletes a file that an attempt has begun to write under a temporary name. It ignores any other name.
+func removeDraft(root *os.Root, name string) {
+	if strings.HasSuffix(name, files.Unfinished) {
+		_ = fileop.RemoveIn(root, name) // createFile reports a file that stays
+	}
+}
 
 // chmod restores the permissions that the umask has removed. Tests replace it.
 var chmod = (*os.File).Chmod

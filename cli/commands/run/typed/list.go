@@ -20,6 +20,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/folders/share"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
@@ -109,7 +110,32 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 
 // readItems opens the request's list file or stdin, and parses it.
 func readItems(ctx context.Context, in *command.Input, req *request.Request) (*itemlist.List, error) {
-	return command.Parse(ctx, in, req.List.Sources[0], func(r io.Reader) (*itemlist.List, error) { return parseList(r, req) })
+	read, err := command.Parse(ctx, in, req.List.Sources[0], func(r io.Reader) (*itemlist.List, error) { return parseList(r, req) })
+	if err != nil || req.List.Repeat == request.EachRow {
+		return read, err
+	}
+	return read, leaveOutKeptFiles(in, read)
+}
+
+// leaveOutKeptFiles drops the items that name a file in .lanjobs-replaced. A list from find has them, although nobody means them.
+func leaveOutKeptFiles(in *command.Input, l *itemlist.List) error {
+	const advice = "To work on such a file, move it out of that folder."
+	listed := len(l.Items)
+	l.Items = slices.DeleteFunc(l.Items, func(item string) bool {
+		if !replaced.Contains(path.Dir(filepath.ToSlash(item))) {
+			return false
+		}
+		_, err := os.Lstat(in.Path(item))
+		return err == nil
+	})
+	switch leftOut := listed - len(l.Items); {
+	case leftOut == 0:
+	case leftOut == listed:
+		return &itemlist.Error{What: "it names only files in " + replaced.DirName, Advice: advice}
+	default:
+		l.Notes = append(l.Notes, fmt.Sprintf("left out: %s in %s. %s", wording.Count(leftOut, "file"), replaced.DirName, advice))
+	}
+	return nil
 }
 
 func parseList(r io.Reader, req *request.Request) (*itemlist.List, error) {

@@ -29,7 +29,7 @@ work() {
 	result=out/$item.txt
 	case $mode in
 	file | next) write ;;
-	tree) result=out/$item/$value.txt && [ -f "$1/.source" ] && [ -d "$1/empty" ] && mkdir -p "out/$item/empty" && write || exit ;;
+	tree) result=out/$item/$value.txt && [ -f "$1/.source" ] && [ -d "$1/empty" ] && mkdir -p "out/$item/empty" && : > "out/$item/index" && write || exit ;;
 	append) result=$1 && echo "$value" >>"$result" ;;
 	resume) [ -e "$LANJOBS_CHECKPOINT" ] || { write && echo saved | lanjobs task checkpoint; } || exit ;;
 	esac
