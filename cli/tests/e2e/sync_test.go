@@ -122,7 +122,7 @@ func TestProcFolders(t *testing.T) {
 			cp -al in links; lanjobs get backup --force > /dev/null; cat in/a.txt .lanjobs-replaced/*/in/a.txt`,
 			"a\nmore\na\n"},
 		"blocked result": {`line() { lanjobs run --name blocked --sync --force --each 'in/*' --results 'out/{/}' -- sh -c "echo >> $PWD/ran; cp {} out/{/}"; }
-			mkdir -p out/a.txt/folder; line; echo $?; line; echo $?; rm -r out/a.txt; line; cat out/*; wc -l < ran`,
+			mkdir -p out/a.txt; echo mine > out/a.txt/notes; line; echo $?; line; echo $?; rm -r out/a.txt; line; cat out/*; wc -l < ran`,
 			"1\n1\na\nb\n2\n"},
 		"twin": {`line() { lanjobs run --name twin --skip-existing --each 'in/*' --results 'out/{/}' -- sh -c "grep -q a {} || { $hold; }; cp {} out/"; }
 			line & await out/a.txt; line 2> said & until [ $(lanjobs ls | grep -c ^twin) = 2 ]; do sleep 0.05; done
