@@ -49,7 +49,7 @@ func (e *Executor) printSyncSummary(s *series.Series, p *syncer.Plan, sum syncSu
 	} else {
 		outcome.Text = fmt.Sprintf("lanjobs: %s up to date%s%s%s%s", wording.Count(sum.Done, itemNoun(s)), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
-		outcome.End += screen.Optional(" %s", upToDateCaveat(s, sum.Summary, changed))
+		outcome.End += screen.Optional(" %s", e.upToDateCaveat(s, sum.Summary, changed))
 	}
 	r.CountsDelivered()
 	r.Outcome(outcome)
@@ -69,7 +69,7 @@ func (e *Executor) reportFailures(s *series.Series, p *syncer.Plan) {
 }
 
 // upToDateCaveat returns a sentence on why "up to date" results may differ from those of a fresh run, or "".
-func upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
+func (e *Executor) upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
 	c := s.Coverage
 	switch {
 	case s.Rows != nil && s.Rows.OtherCopy != nil && sum.Jobs > 0:
@@ -85,6 +85,8 @@ func upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) stri
 		return "It runs each time, because lanjobs does not compare " + formatFileList(c.Untracked) + "."
 	case c.AlwaysRuns:
 		return "It runs each time, because it names no input. To name some, use --files."
+	case c.IsPartial && len(e.request.Files.Compared) > 0:
+		return fmt.Sprintf("Compared only %s%s.", describeCompared(s), screen.Optional(", not %s", formatFileList(c.Untracked)))
 	case c.IsPartial:
 		return fmt.Sprintf("Compared only %s%s; send all inputs with --files.", describeCompared(s), screen.Optional(", not %s", formatFileList(c.Untracked)))
 	}

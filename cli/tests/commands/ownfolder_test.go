@@ -159,10 +159,17 @@ func TestNamedFilesAreComparedIfACommandMeansTheCallersFolder(t *testing.T) {
 }
 
 func TestDoctorNamesAScheduleThatWorksInOtherFolders(t *testing.T) {
+	t.Run("list", func(t *testing.T) { doctorNamesOtherFolders(t, "") })
+	t.Run("sync", func(t *testing.T) { doctorNamesOtherFolders(t, "--sync") })
+}
+
+func doctorNamesOtherFolders(t *testing.T, flags string) {
 	b := newLookalike(t)
 	self := &b.api.view.Nodes[0]
 	b.api.doctors = []*apitype.DoctorView{{Node: self.ID, Name: self.Name}}
-	b.succeeds("lanjobs run --schedule 1h --name list --lines two -- echo")
+	b.env[origin.ArgumentsVar] = origin.EncodeArguments([]string{"stored"}) // a new --sync would be refused
+	b.succeeds("lanjobs run --schedule 1h --name list --lines two " + flags + " -- echo")
+	delete(b.env, origin.ArgumentsVar)
 	b.api.schedules[0].Machine = self.Name
 	for _, slots := range []int{4, 0} {
 		self.Slots = slots

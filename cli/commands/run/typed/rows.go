@@ -28,6 +28,8 @@ type Rows struct {
 
 	// OtherCopy is set if the request selects its machines, and all of them are known to have different files from this machine.
 	OtherCopy *OtherCopy
+	// UsesOtherFolders is as in Job.
+	UsesOtherFolders bool
 
 	results map[string][]string // the per-item patterns for each result pattern
 }
