@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lanjobs/cli/client"
+	"lanjobs/cli/terminal/report"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )
@@ -29,8 +30,9 @@ func (r *syncRunner) jobName(ctx context.Context) (string, error) {
 	}
 	if isFirstJob := r.job == ""; isFirstJob {
 		for _, follower := range followers {
-			e.call.Report.Warn("lanjobs: warning: %s runs after %s, but --sync starts it only on a schedule, when all items are up to date. "+
-				"To start it by hand: %s", follower.Name, name, paste.Command("lanjobs schedule trigger %s", follower.Name))
+			step := report.Typing(report.RunNow, paste.Command("lanjobs schedule trigger %s", follower.Name))
+			e.call.Report.Warn("lanjobs: warning: %s runs after %s, but --sync starts it only on a schedule, when all items are up to date. %s",
+				follower.Name, name, step)
 		}
 	}
 	return workName(name), nil
