@@ -3,6 +3,7 @@ package syncer
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/task/folders/folderitem"
@@ -11,7 +12,14 @@ import (
 // tree is an item that is a folder. It has a stamp and a checksum, so the rest of the package takes it for a file.
 type tree struct {
 	dir     string
-	results []string // as in folderitem.Read
+	results []string     // as in folderitem.Read
+	walks   atomic.Int64 // how often read was called; tests bound it
+}
+
+// read lists the folder recursively.
+func (t *tree) read() (*folderitem.Tree, error) {
+	t.walks.Add(1)
+	return folderitem.ReadPath(t.dir, t.results)
 }
 
 // AddFolderItem declares that an item is a folder. results is what folderitem.ResultsIn has returned for it. Call it before a plan is made.
@@ -19,7 +27,7 @@ func (f *Folder) AddFolderItem(dir string, results []string) {
 	if f.scanner.trees == nil {
 		f.scanner.trees = map[string]*tree{}
 	}
-	f.scanner.trees[f.paths.rel(dir)] = &tree{dir, results}
+	f.scanner.trees[f.paths.rel(dir)] = &tree{dir: dir, results: results}
 }
 
 // treeOf returns the tree of an item that is a folder, and nil for any other item.
@@ -40,7 +48,7 @@ func StampOfSource(path string) (Stamp, error) {
 
 // stamp lists the folder recursively, and returns the combined stamp of its files.
 func (t *tree) stamp() (Stamp, error) {
-	listing, err := folderitem.ReadPath(t.dir, t.results)
+	listing, err := t.read()
 	if err != nil {
 		return Stamp{}, err
 	}
@@ -50,7 +58,7 @@ func (t *tree) stamp() (Stamp, error) {
 
 // sum returns a checksum of the folder's content, or "" if the folder cannot be read or changes meanwhile.
 func (t *tree) sum(ctx context.Context) task.Sum {
-	listing, err := folderitem.ReadPath(t.dir, t.results)
+	listing, err := t.read()
 	if err != nil {
 		return ""
 	}
@@ -60,7 +68,7 @@ func (t *tree) sum(ctx context.Context) task.Sum {
 
 // checkSendable sets the step to Wait if the folder is changing or has a locked file, and to Refuse if it cannot be read or sent.
 func (t *tree) checkSendable(s *Step) {
-	listing, err := folderitem.ReadPath(t.dir, t.results)
+	listing, err := t.read()
 	if err == nil {
 		err = listing.CheckReadable()
 	}
