@@ -74,12 +74,13 @@ func folderError(f task.File, err error) error {
 }
 
 // folderOmissions collects the paths that the archives of folder items leave out, by reason.
-type folderOmissions struct{ special, oldResults, gitFiles []string }
+type folderOmissions struct{ special, oldResults, replaced, gitFiles []string }
 
 func (g *folderOmissions) add(item string, tree *folderitem.Tree) {
 	show := func(name string) string { return task.ShowFile(path.Join(item, name)) }
 	g.special = append(g.special, task.Map(tree.Special, show)...)
 	g.oldResults = append(g.oldResults, task.Map(tree.OldResults, show)...)
+	g.replaced = append(g.replaced, task.Map(tree.Replaced, show)...)
 	if tree.HasGitFile() {
 		g.gitFiles = append(g.gitFiles, show(".git"))
 	}
@@ -92,6 +93,9 @@ func (g *folderOmissions) print(c *command.Call) {
 	}
 	if len(g.oldResults) > 0 {
 		c.Report.Note("lanjobs: note: left out: %s (a result is no part of its item; to send one, name it among the files too)", wording.FirstFew(g.oldResults, shown, ", "))
+	}
+	if len(g.replaced) > 0 {
+		c.Report.Note("lanjobs: note: left out: %s (it has the originals that results have replaced)", wording.FirstFew(g.replaced, shown, ", "))
 	}
 	if len(g.gitFiles) > 0 {
 		c.Report.Warn("lanjobs: warning: the git history is not sent for %s: in a worktree or submodule, .git only points to another folder.", wording.FirstFew(g.gitFiles, shown, ", "))

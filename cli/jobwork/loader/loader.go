@@ -176,7 +176,7 @@ func LoadText(ctx context.Context, name string, text []byte, options jobfile.Opt
 // Options returns how a job file in a folder is loaded.
 func (l *Loader) Options(ctx context.Context, dir string) jobfile.Options {
 	ignored := func(folder string) ([]string, bool, error) { return gitIgnored(ctx, folder) }
-	return jobfile.Options{Dir: dir, FS: os.DirFS, Ignored: ignored, Set: l.Set, ValuesDir: l.Call.Input.Dir, Resolve: resolveValue,
+	return jobfile.Options{Dir: dir, ResultDir: l.intoDir(), FS: os.DirFS, Ignored: ignored, Set: l.Set, ValuesDir: l.Call.Input.Dir, Resolve: resolveValue,
 		MachineVar: l.machineVar(ctx), Now: l.Call.Clock.Wall(), Zone: LocalZone(), Repeated: l.Repeated, TimesFrom: l.TimesFrom}
 }
 

@@ -16,6 +16,23 @@ import (
 // told from the item's own files. A delivery that stops halfway would leave such a folder half old and half new.
 func ResultsIn(st *task.StageSpec, item string) (inside []string, err error) {
 	const wayOut = "or work on the folder where it is: use --here or a workdir instead of the results"
+	for _, pattern := range patternsOf(st, item) {
+		rest, mayOverlap := cutFolder(pattern, item)
+		switch {
+		case !mayOverlap, rest == "" && glob.HasWildcard(pattern): // wildcards match only files
+		case rest == "":
+			return nil, fmt.Errorf("would be replaced by its result %s. Write the result elsewhere, %s", names.Quote(pattern), wayOut)
+		case glob.HasWildcard(rest):
+			return nil, fmt.Errorf("may have files of its own that match the result %s. Name a file or subfolder without a wildcard, %s", names.Quote(pattern), wayOut)
+		default:
+			inside = append(inside, glob.Unescape(rest))
+		}
+	}
+	return inside, nil
+}
+
+// patternsOf returns the patterns of a stage's results and reports for one item, without lists. An unknown variable becomes a wildcard.
+func patternsOf(st *task.StageSpec, item string) (patterns []string) {
 	vars := task.Lookup(st.ItemVars(item, "/"))
 	for _, written := range slices.Concat(st.Results, st.Reports) {
 		for _, one := range glob.Alternatives(written) {
@@ -25,20 +42,10 @@ func ResultsIn(st *task.StageSpec, item string) (inside []string, err error) {
 				}
 				return "*", true
 			})
-			pattern := path.Clean(filled)
-			rest, mayOverlap := cutFolder(pattern, item)
-			switch {
-			case !mayOverlap, rest == "" && glob.HasWildcard(pattern): // wildcards match only files
-			case rest == "":
-				return nil, fmt.Errorf("would be replaced by its result %s. Write the result elsewhere, %s", names.Quote(pattern), wayOut)
-			case glob.HasWildcard(rest):
-				return nil, fmt.Errorf("may have files of its own that match the result %s. Name a file or subfolder without a wildcard, %s", names.Quote(pattern), wayOut)
-			default:
-				inside = append(inside, glob.Unescape(rest))
-			}
+			patterns = append(patterns, path.Clean(filled))
 		}
 	}
-	return inside, nil
+	return patterns
 }
 
 // cutFolder returns the part of a pattern that applies inside a folder. rest is "" if the pattern matches that folder, or one above it.

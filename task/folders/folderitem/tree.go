@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/folders/replaced"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/text/names"
 )
@@ -31,6 +32,7 @@ var (
 type Tree struct {
 	Special    []string // the sockets, pipes and devices, which are left out
 	OldResults []string // the item's results that exist, which are left out too
+	Replaced   []string // the folders with the files that results have replaced. They are left out like all of lanjobs's own files
 
 	fsys    fs.FS
 	dir     string
@@ -85,6 +87,9 @@ func (t *Tree) addFolder(name string, perm fs.FileMode) error {
 
 func (t *Tree) add(name string, e fs.DirEntry) error {
 	switch bad := task.BadFileName(name); {
+	case e.Name() == replaced.DirName:
+		t.Replaced = append(t.Replaced, name)
+		return nil
 	case glob.IsOwn(e.Name()):
 		return nil
 	case slices.Contains(t.results, name):

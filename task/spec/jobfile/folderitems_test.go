@@ -19,10 +19,11 @@ func loadOverFolders(text string, survey *Survey) (*task.Spec, []task.Diagnostic
 
 func TestFinalSlashTakesFolders(t *testing.T) {
 	for text, want := range map[string]string{
-		`shards: {files: ["all/*/"]}`:                  "all/a/ all/b/",
-		`shards: {files: ["all/.*/"]}`:                 "all/.hidden/",
-		`shards: {files: ["all/{b,c}/", "all/*.txt"]}`: "all/b/ all/notes.txt",
-		`shards: {files: ["all/*"]}`:                   "all/notes.txt",
+		`shards: {files: ["all/*/"]}`:                       "all/a/ all/b/",
+		`shards: {files: ["all/.*/"]}`:                      "all/.hidden/",
+		`shards: {files: ["all/{b,c}/", "all/*.txt"]}`:      "all/b/ all/notes.txt",
+		"results: [all/b/x.tar]\nshards: {files: [all/*/]}": "all/a/",
+		`shards: {files: ["all/*"]}`:                        "all/notes.txt",
 	} {
 		spec, diags := loadOverFolders(text, nil)
 		if diags != nil {

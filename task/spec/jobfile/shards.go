@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/itemlist"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -114,7 +116,11 @@ func (b *shardBuilder) items(s *scope, st *task.StageSpec) []string {
 	if b.o.Survey != nil {
 		return b.matcher.survey(b.o.Survey, s, patterns)
 	}
-	return b.matcher.expand(s, "shards.files", b.folder.dir, patterns)
+	items := b.matcher.expand(s, "shards.files", b.folder.dir, patterns)
+	if slices.ContainsFunc(patterns, glob.TakesFolders) {
+		return b.withoutResultFolders(s, st, items)
+	}
+	return items
 }
 
 // readList returns the list in the file that a key names. It returns an empty list after an error.

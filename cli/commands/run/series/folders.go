@@ -2,37 +2,45 @@ package series
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/files/syncer"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/folders/folderitem"
+	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"
 )
 
-// addFolders registers the items that are folders with f, and makes the invocation partition its jobs by their file counts. It drops a folder that
-// contains the results of the other items.
+// DropResultFolders removes from a survey of this series the folders that have the results of other items. It returns a note that names them, or "".
+func (s *Series) DropResultFolders(found *jobfile.Survey) (note string) {
+	if len(found.Folders) == 0 {
+		return ""
+	}
+	folders := map[string]bool{}
+	for _, name := range found.Folders {
+		folders[name] = true
+	}
+	isFolder := func(item string) bool { return folders[item] }
+	listing := folderitem.Listing{Items: found.Files, IsFolder: isFolder, Dir: s.Outline.Dir, Into: s.Into}
+	found.Files, note = listing.WithoutResults(*s.Stage())
+	found.Folders = slices.DeleteFunc(slices.Clone(found.Files), func(item string) bool { return !isFolder(item) })
+	return note
+}
+
+// addFolders registers the items that are folders with f, and makes the invocation partition its jobs by their file counts.
 func (s *Series) addFolders(f *syncer.Folder, inv *syncer.Invocation) error {
 	if len(s.Folders) == 0 {
 		return nil
 	}
-	resultDir := filepath.ToSlash(s.ResultDir())
 	resultsIn := map[string][]string{}
 	for _, name := range s.Folders {
-		dir := s.PathOf(name)
-		hasResultsOfOthers := len(s.Files) > 1 && names.IsWithin(resultDir, filepath.ToSlash(dir))
-		if hasResultsOfOthers { // as */ matches it from the second run on
-			inv.Items = slices.DeleteFunc(inv.Items, func(item syncer.Item) bool { return item.Name == name })
-			continue
-		}
 		results, err := folderitem.ResultsIn(s.Stage(), name)
 		if err != nil {
 			return &exit.Error{Code: exit.BadUsage, Detail: fmt.Sprintf("the folder %s %v.", names.Quote(name), err)}
 		}
 		resultsIn[name] = results
-		f.AddFolderItem(dir, results)
+		f.AddFolderItem(s.PathOf(name), results)
 	}
 	inv.Partition = func(items []string) [][]string { return s.divideByFiles(items, resultsIn) }
 	return nil

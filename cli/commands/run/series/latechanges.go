@@ -19,6 +19,7 @@ func (s *Series) newSources() []string {
 		known[name] = true
 	}
 	now := s.Again()
+	s.DropResultFolders(&now)
 	return slices.DeleteFunc(slices.Concat(now.Files, now.Closed), func(name string) bool { return known[name] || s.isDeliveredReport(name) })
 }
 

@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/run/request"
 	"lanjobs/cli/files/transfer"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/task"
+	"lanjobs/task/folders/folderitem"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/mentions"
@@ -75,6 +77,30 @@ func fillPattern(st *task.StageSpec, pattern, item string) string {
 		return glob.Escape(text), known
 	})
 	return path.Clean(pattern)
+}
+
+// dropResultFolders removes from l the folders that have the results of other items.
+func dropResultFolders(c *command.Call, req *request.Request, f *jobFile, l *list) error {
+	if len(l.folders) == 0 && !slices.ContainsFunc(l.patterns, glob.TakesFolders) {
+		return nil
+	}
+	isFolder := func(item string) bool {
+		info, err := os.Stat(filepath.Join(baseDir(req, item), item))
+		return err == nil && info.IsDir()
+	}
+	st := f.partialStage(l)
+	st.Workdir, st.Reports = f.Workdir, f.Reports
+	listing := folderitem.Listing{Items: l.Items, IsFolder: isFolder, Dir: req.Dir, Into: req.ResultDir()}
+	items, note := listing.WithoutResults(*st)
+	if note == "" {
+		return nil
+	}
+	if len(items) == 0 {
+		return c.Usage("--each got only folders of results.")
+	}
+	c.Report.Note("lanjobs: note: %s", note)
+	l.Items = items
+	return nil
 }
 
 // skipExisting implements --skip-existing. It removes from l the items whose results all exist in the folder into, and the items that are
