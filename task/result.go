@@ -91,6 +91,8 @@ const (
 	OmitSpecial    OmitReason = "special"     // a pipe, socket or device
 	OmitBraces     OmitReason = "braces"      // it matches a list in braces, but other files have those braces in their names
 
+	OmitLink OmitReason = "link" // a link in a result folder; the results have a copy of its target under its name
+
 	OmitFetched OmitReason = "fetched" // a folder such as failed, which lanjobs get has made; it occurs only among inputs
 
 	OmitClosed OmitReason = "closed" // a folder of the user's that cannot be read; it occurs only in a glob.Search
@@ -116,6 +118,7 @@ var omitTexts = map[OmitReason]string{
 	OmitFolder:     "patterns match files; for a folder write FOLDER/**",
 	OmitBrokenLink: "broken link",
 	OmitLoop:       "link to a folder that contains it",
+	OmitLink:       "results hold no links; to keep one, pack its folder with tar",
 	OmitUnreadable: "cannot be opened",
 	OmitClosed:     "cannot be read",
 	OmitFetched:    "** skips what lanjobs get has put there; to send it, begin a pattern with that folder",
@@ -178,11 +181,20 @@ func CutClosed(all []Omission) (closed []string, others []Omission) {
 }
 
 // UseAnArchive ends each error about more results or reports than a shard or a stage may have. It tells such a refusal
-// from one for a ledger that is full now.
+// from one for a ledger that is full now, also for a worker of an earlier release. So any other advice must come before it.
 const UseAnArchive = "put them into an archive"
+
+// The advice for a task, and for a stage, that has too many results.
+const (
+	WayPastTaskLimit  = "leave them where they are made, with --here or a workdir instead of results, or " + UseAnArchive
+	WayPastStageLimit = "split the list among several jobs with --sync, or give fewer items, or have the task that makes the files " + UseAnArchive
+)
 
 // IsTooManyFiles reports whether an error says that a task has left more results or reports than the limits allow.
 func IsTooManyFiles(err error) bool {
 	problem, is := errors.AsType[*Problem](err)
-	return is && strings.HasSuffix(problem.Detail, UseAnArchive)
+	return is && SaysTooManyFiles(problem.Detail)
 }
+
+// SaysTooManyFiles is IsTooManyFiles for the message of an attempt.
+func SaysTooManyFiles(message string) bool { return strings.HasSuffix(message, UseAnArchive) }

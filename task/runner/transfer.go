@@ -35,7 +35,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Optional = resultPatterns(s.Stage.OptionalResults, s)
 	w.OneOf = resultLists(s)
 	w.Folders = expandFor(s, s.Stage.Results, workspace.FolderPatterns)
-	w.KeepsEmpty = s.Stage.GuardsFiles
+	w.WholeFolders = s.Stage.GuardsFiles
 	w.NewResults = newResults(s, stage.ItemsTravel())
 	w.Reports = resultPatterns(s.Stage.Reports, s)
 	w.CheckpointFiles = resultPatterns(s.Stage.CheckpointFiles, s)

@@ -286,6 +286,8 @@ func nextSteps(c *command.Call, j *apitype.JobView) []string {
 	switch {
 	case j.IsExec && j.State.Final(): // it cannot be retried
 		return nil
+	case j.State == task.JobFailed && await.IsOverLimit(j):
+		return []string{"", fmt.Sprintf("why: %s", paste.Command("lanjobs show %s --dead", j.ID))}
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return []string{"", fmt.Sprintf("why: %s", paste.Command("lanjobs show %s --dead", j.ID)), await.RetryHint(j.ID)}
 	case !j.State.Final() && j.Shards.Active() == 0:

@@ -101,10 +101,13 @@ func slowText(l *apitype.LeaseView) string {
 func likeliestStep(j *apitype.JobView, slow *apitype.LeaseView, hasResults bool) string {
 	hasTimedOut := slices.ContainsFunc(j.Stages, func(st apitype.StageView) bool { return st.TimedOut > 0 && st.TimeoutSeconds > 0 })
 	noteHasRemedy := j.Paused || j.State == task.JobPartial && j.Shards.Failed > 0
+	isOnlyFailureShown := j.State == task.JobFailed && j.Shards.Failed == 1 && j.Error != nil
 	switch {
 	case hasTimedOut, noteHasRemedy, j.IsExec && j.State.Final():
 		return ""
-	case j.State == task.JobFailed && j.Shards.Failed == 1 && j.Error != nil: // the only failure is on the screen
+	case isOnlyFailureShown && await.IsOverLimit(j):
+		return ""
+	case isOnlyFailureShown:
 		return "try again: " + paste.Command("lanjobs retry %s", j.ID)
 	case j.State == task.JobFailed && j.Shards.Failed > 0:
 		return "why: " + paste.Command("lanjobs show %s --dead", j.ID)

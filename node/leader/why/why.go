@@ -189,7 +189,9 @@ func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 		return ending{}
 	}
 	a := &h[len(h)-1]
-	if end := a.Outcome.End; end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults { // the messages of these outcomes are complete sentences
+	end := a.Outcome.End
+	isOverLimit := a.Outcome.ExitCode == task.DataError && task.SaysTooManyFiles(a.Outcome.Message)
+	if end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults || isOverLimit { // the messages of these outcomes are complete sentences
 		return ending{how: paste.Stored(a.Outcome.Message)}
 	}
 	name := e.Nodes.NameOf(a.Node)

@@ -208,8 +208,8 @@ var errTakenOver = errors.New("another task has taken over the rest")
 
 // clearAway removes what belongs to a finished item.
 func (d *Dealer) clearAway() error {
-	for _, name := range d.BorrowedFiles {
-		d.cfg.Workspace.DropItem(name)
+	if w := d.cfg.Workspace; w != nil {
+		w.DropItem(d.BorrowedFiles)
 	}
 	if err := os.Truncate(d.cfg.Paths.Output, 0); !errors.Is(err, fs.ErrNotExist) {
 		return err

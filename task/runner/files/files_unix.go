@@ -37,8 +37,13 @@ func MoveInto(dir *os.File, name, from string) error {
 	return unix.Renameat(unix.AT_FDCWD, from, int(dir.Fd()), name)
 }
 
-// RemoveFrom removes a file from an open folder.
-func RemoveFrom(dir *os.File, name string) error { return unix.Unlinkat(int(dir.Fd()), name, 0) }
+// RemoveFrom removes a file or an empty folder from an open folder.
+func RemoveFrom(dir *os.File, name string) error {
+	if unix.Unlinkat(int(dir.Fd()), name, 0) == nil {
+		return nil
+	}
+	return unix.Unlinkat(int(dir.Fd()), name, unix.AT_REMOVEDIR)
+}
 
 // IsUntouched reports whether a private directory is empty and still private.
 func IsUntouched(dir string) bool {

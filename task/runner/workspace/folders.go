@@ -51,7 +51,7 @@ func (w *Workspace) findResults(pattern string, room int) (glob.Matches, error) 
 	if wholeErr == nil {
 		_, wholeErr = w.describeAll(made)
 	}
-	if _, err := folderEntries(whole.EmptyFolders); err != nil && w.KeepsEmpty {
+	if _, err := folderEntries(whole.EmptyFolders); err != nil && w.WholeFolders {
 		wholeErr = err
 	}
 	if wholeErr == nil && len(made) > 0 && len(made) <= room {
@@ -74,7 +74,7 @@ func (w *Workspace) findResults(pattern string, room int) (glob.Matches, error) 
 func folderEntries(names []string) (entries []task.File, err error) {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) > task.MaxResults {
-		return nil, invalid("the task has left %d empty folders, but at most %d are allowed; %s", len(names), task.MaxResults, task.UseAnArchive)
+		return nil, invalid("the task has left %d empty folders, but at most %d are allowed; %s", len(names), task.MaxResults, task.WayPastTaskLimit)
 	}
 	for _, name := range names {
 		if bad := task.BadFileName(name); bad != "" {

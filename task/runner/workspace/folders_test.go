@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/system/systemtest/tier"
 )
 
 func TestAFolderBringsAllItsFiles(t *testing.T) {
@@ -30,7 +31,7 @@ func TestOnlyAStrictTaskKeepsTheEmptyFoldersOfAResultFolder(t *testing.T) {
 	const files = "logs/a repo/HEAD top/a"
 	for isStrict, want := range map[bool]string{false: files, true: files + " logs/old repo/.hidden repo/refs/tags"} {
 		w := started(t, []string{"repo", "logs/**", "top/*", "optional"})
-		w.Optional, w.KeepsEmpty = []string{"optional"}, isStrict
+		w.Optional, w.WholeFolders = []string{"optional"}, isStrict
 		write(t, w, 2021, strings.Fields(files)...)
 		makeFolders(t, w, "repo/refs/tags", "repo/.hidden", "repo/.lanjobs-sync", "logs/old", "top/sub", "optional/sub", "other")
 		saved(t, w).check(t, want, "")
@@ -49,9 +50,9 @@ func TestTooManyEmptyFoldersFailPermanently(t *testing.T) {
 
 func TestAFolderWithoutFilesIsNoResult(t *testing.T) {
 	w := started(t, []string{"out"})
-	w.KeepsEmpty = true
+	w.WholeFolders = true
 	makeFolders(t, w, "out/sub")
-	if err := w.SaveAll(t.Context(), &notingCarrier{}); err == nil || !strings.Contains(err.Error(), "has no file") {
+	if err := w.SaveAll(t.Context(), &notingCarrier{}); err == nil || !strings.Contains(err.Error(), "--optional-results instead of --results") {
 		t.Error(err)
 	}
 }
@@ -82,5 +83,20 @@ func TestAnOptionalFolderThatDoesNotFitFailsNoTask(t *testing.T) {
 	found, err := w.findResults("out", 1)
 	if err != nil || len(found.Files) > 0 || !slices.Equal(found.LeftOut, []task.Omission{{Name: "out", Why: task.OmitUnfitFolder}}) {
 		t.Errorf("%+v, %v", found, err)
+	}
+}
+
+func TestNoPartOfTooManyResultsIsSaved(t *testing.T) {
+	tier.Medium(t)
+	w, c := started(t, []string{"out"}), &notingCarrier{}
+	w.WholeFolders = true
+	for i := range task.MaxResults + 1 {
+		write(t, w, 2021, "out/"+strconv.Itoa(i))
+	}
+	if err := w.SaveAll(t.Context(), c); !w.FailsPermanently(err) || !strings.Contains(err.Error(), "--here") {
+		t.Fatalf("got %v, want a permanent error that names --here", err)
+	}
+	if err := w.SaveFailed(t.Context(), c); err != nil || len(c.results) > 0 {
+		t.Errorf("got %d saved files and the error %v, want none", len(c.results), err)
 	}
 }

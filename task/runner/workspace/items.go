@@ -73,8 +73,8 @@ func (w *Workspace) ofFinishedItem(name string) bool {
 	return err == nil && versionOf(f) == was
 }
 
-// FetchItem puts the files of the item at a position into the directory. borrowed has those whose names were not there before. The
-// files are downloaded into the folder incoming, which the task cannot reach, and then moved.
+// FetchItem puts the files of the item at a position into the directory. borrowed has those whose names were not there before, and
+// with WholeFolders each new folder before its content. The files are downloaded into the folder incoming, which the task cannot reach, and then moved.
 func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, position int64) (borrowed []string, err error) {
 	if err := errors.Join(files.RemoveTree(incoming), os.Mkdir(incoming, 0o700)); err != nil {
 		return nil, err
@@ -93,11 +93,12 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	if err != nil {
 		return nil, err
 	}
-	isFolder := func(name string) bool {
+	staysForLaterItems := func(name string) bool {
 		info, err := os.Lstat(filepath.Join(incoming, name))
-		return err == nil && info.IsDir()
+		isFolder := err == nil && info.IsDir()
+		return w.Has(name) || isFolder && !w.WholeFolders
 	}
-	borrowed = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return w.Has(name) || isFolder(name) })
+	borrowed = slices.DeleteFunc(slices.Clone(names), staysForLaterItems)
 	for _, top := range slices.Compact(task.Map(names, w.withMissingFolders)) {
 		dir, err := w.OpenFile(path.Dir(top))
 		if err == nil {
@@ -131,9 +132,12 @@ func (w *Workspace) withMissingFolders(name string) string {
 	return name
 }
 
-// DropItem removes a file of a finished item, so that a long batch does not fill the disk. The task may have removed it already.
-func (w *Workspace) DropItem(name string) {
-	if dir, err := w.OpenFile(path.Dir(name)); err == nil {
-		_ = errors.Join(files.RemoveFrom(dir, path.Base(name)), dir.Close())
+// DropItem removes what a finished item has borrowed, so that a long batch does not fill the disk. The task may have removed a file already.
+// A folder stays if the task has left a file in it.
+func (w *Workspace) DropItem(borrowed []string) {
+	for _, name := range slices.Backward(borrowed) {
+		if dir, err := w.OpenFile(path.Dir(name)); err == nil {
+			_ = errors.Join(files.RemoveFrom(dir, path.Base(name)), dir.Close())
+		}
 	}
 }

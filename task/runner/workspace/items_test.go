@@ -50,3 +50,16 @@ func TestAnItemBorrowsThoseOfItsFilesThatWereNotThere(t *testing.T) {
 		}
 	}
 }
+
+func TestTheFoldersOfAFinishedItemGoUnlessTheyHaveFilesOfTheTask(t *testing.T) {
+	w := &Workspace{Dir: t.TempDir(), WholeFolders: true}
+	borrowed, err := w.FetchItem(t.Context(), itemCarrier{names: [][]string{{"a/empty/", "a/src/1", "b/1"}}}, t.TempDir(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	write(t, w, 2021, "b/made")
+	w.DropItem(borrowed)
+	if w.Has("a") || w.Has("b/1") || !w.Has("b/made") {
+		t.Errorf("a, b/1 and b/made exist: %t, %t, %t; want only the last", w.Has("a"), w.Has("b/1"), w.Has("b/made"))
+	}
+}

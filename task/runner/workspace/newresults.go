@@ -49,7 +49,10 @@ func (w *Workspace) isUnwritten(pattern string, matches []string) bool {
 	return len(matches) > 0 && slices.Contains(w.NewResults.Patterns, pattern) && !slices.ContainsFunc(matches, isNew)
 }
 
+// makeItOptional is the advice for a required result that a task may rightly lack.
+const makeItOptional = "write --optional-results instead of --results, or in a job file optional_results instead of results"
+
 func notWritten(name string) error {
 	return fmt.Errorf("results: the task did not write %s. That file was sent with the inputs, and may be from an earlier run. "+
-		"If the task need not write it, name it with --optional-results, or optional_results in a job file", task.ShowFile(name))
+		"If the task need not write it, %s", task.ShowFile(name), makeItOptional)
 }

@@ -22,6 +22,8 @@ type Matches struct {
 	LeftOut []task.Omission
 	// EmptyFolders has those that lie in a folder that is taken whole, or that a final ** reaches.
 	EmptyFolders []string
+	// Links has the symbolic links that a wildcard has matched, wherever they lead.
+	Links []string
 }
 
 // globber finds the files that match a pattern. *, ? and [a-z] match within one name, and ** matches zero or more directories. As
@@ -147,6 +149,9 @@ func (g *globber) match(dir string, parts []string) error {
 // step records a file, or descends into a directory, whose path matches the pattern so far. e is nil if the pattern names it without
 // wildcards.
 func (g *globber) step(name string, rest []string, e fs.DirEntry) error {
+	if e != nil && e.Type()&fs.ModeSymlink != 0 {
+		g.Links = append(g.Links, name)
+	}
 	kind, err := g.kindOf(name, e)
 	switch last := len(rest) == 0; {
 	case e == nil && errors.Is(err, fs.ErrNotExist):
