@@ -49,6 +49,9 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, series.Reloa
 	if err != nil {
 		return nil, nil, err
 	}
+	if note := s.DropResultFolders(&s.Survey); note != "" {
+		e.call.Report.Note("lanjobs: note: %s", note)
+	}
 	s.History = transfer.NewHistory(e.call)
 	s.Streams = e.streams()
 	isLibrary := !e.request.Results.Sync
