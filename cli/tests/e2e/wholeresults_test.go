@@ -35,15 +35,15 @@ func TestProcWholeResults(t *testing.T) {
 			"1\n0\n"},
 		"a link that a result folder would lose": {`ln -s missing in/link
 			copy() { lanjobs run --each in/ --results "$1" -- "${@:2}" 2> said; echo $?; }
-			copy out cp -a in out; grep -q 'out/link is a broken link.*tar' said && echo told; copy in.tar tar cf in.tar in
-			ln -sf a in/link; copy out cp -a in out; grep -c 'copies of their targets: out/link' said`,
+			copy out cp -a {} out; grep -q 'out/link is a broken link.*tar' said && echo told; copy in.tar tar cf in.tar {}
+			ln -sf a in/link; copy out cp -a {} out; grep -c 'copies of their targets: out/link' said`,
 			"1\ntold\n0\n0\n1\n"},
 		"a folder of results is no item": {`copy() { lanjobs run "$1" --each '*/' --results '{/}.out' -- cp -a {} {/}.out 2> said; echo $?; }
 			copy --sync; copy --sync; grep -c 'left out: in.out' said; copy --force; grep -c 'left out: in.out' said; ls -d in*`,
 			"0\n0\n1\n0\n1\nin\nin.out\n"},
 		"too many results": {`many() { lanjobs run "$@" --each in/a --results 'out/{/}' -- sh -c 'mkdir out/{/}; cd out/{/}; seq 5001 | xargs touch' 2> said; echo $?; }
-			many --sync; grep -c '^lanjobs: in/a failed.*--here' said; many --name many; { cat said; lanjobs show many; lanjobs show many --dead; } | grep -c 'lanjobs retry\|--failed' || true`,
-			"1\n1\n1\n0\n"},
+			many --sync; grep -c '^lanjobs: in/a failed.*--here' said; many --name many; { cat said; lanjobs show many; lanjobs show many --dead; } | grep 'lanjobs retry\|--failed' || true`,
+			"1\n1\n1\n"},
 		"a target that is up to date": {`mkdir out; echo old > out/a
 			build() { echo a | lanjobs run --files . --lines - "$1" 'out/{}' -- true {} 2> said; echo $?; }
 			build --results; grep -q 'did not write out/a.*--optional-results' said && echo told; build --optional-results`,
