@@ -139,6 +139,13 @@ func (t fileTree) clashesWith(file string) bool {
 	return t.folders[file]
 }
 
+// clearWay moves away the obsolete results of e that are in the way of its new ones. It returns the others, which wait until all has arrived.
+func (d *Delivery) clearWay(e *entry, all []obsoleteResult) []obsoleteResult {
+	mustGoFirst := func(s obsoleteResult) bool { return s.isInTheWay && s.mayMove }
+	d.moveObsolete(e, slices.DeleteFunc(slices.Clone(all), func(s obsoleteResult) bool { return !mustGoFirst(s) }))
+	return slices.DeleteFunc(all, mustGoFirst)
+}
+
 // fetchedByHand returns the files in some folders that have a receipt from a job of this manifest. If get or retry has delivered such a file,
 // no entry lists it.
 func (d *Delivery) fetchedByHand(folders []string) (files []snapshot) {

@@ -180,3 +180,14 @@ func TestFileThatRetryHasAddedToAResultFolderMovesAwayToo(t *testing.T) {
 	w.wantFile("a/retried", "")
 	w.wantFile("a/foreign", "kept")
 }
+
+func TestObsoleteResultInTheWayLeavesFirst(t *testing.T) {
+	w := folderWorld(t)
+	w.results = []string{"%/2/a", "%/sub"}
+	w.refuses = func(name string) error { return os.MkdirAll(filepath.Dir(w.path(name)), 0o777) }
+	w.wantRun(oneMade)
+	w.wantFile("a/2/a", "w(2)")
+	w.wantFile("a/sub", "w(2)")
+	w.wantKept("w(1)", "w(1)", "w(1)")
+	w.wantRun(Summary{Done: 1})
+}

@@ -302,3 +302,16 @@ func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
 		})
 	}
 }
+
+func TestFileThatLooksLikeAResultIsKeptEvenIfNoneAreToBe(t *testing.T) {
+	w := newWorld(t, "%.out")
+	w.cfg.Force, w.cfg.KeepFor = true, new(time.Duration(0))
+	w.write("b.out", "older than its source")
+	w.write("a.src", "1")
+	w.write("b.src", "1")
+	w.write("a.out", "my translation")
+	w.wantRun(Summary{Done: 2, Made: 2, Jobs: 1})
+	w.wantWarning("a.out")
+	w.wantRun(Summary{Done: 2})
+	w.wantKept("my translation")
+}
