@@ -122,14 +122,13 @@ func TestWorkdirKeepsEachFileOfTheUserOnceAndNoneThatWasSent(t *testing.T) {
 	}
 }
 
-// checkKept fails unless each of the user's texts is kept once. Of the tasks' edits, the latest may be kept, and one more that a machine has
-// met before the workdir had notes.
+// checkKept fails unless each of the user's texts is kept once, and beside them only edits of tasks.
 func (s *shop) checkKept(users []string) {
 	s.Helper()
 	all := s.kept()
 	others := slices.DeleteFunc(slices.Clone(all), func(text string) bool { return strings.HasPrefix(text, "task") })
 	want := slices.Compact(slices.Sorted(slices.Values(users)))
-	if !slices.Equal(others, want) || len(all)-len(others) > len(s.machines) {
+	if !slices.Equal(others, want) {
 		s.Fatalf("kept %q; the user has written %q", all, want)
 	}
 }
@@ -191,34 +190,14 @@ func TestFileThatARunWithoutANodeHasSentIsNotKept(t *testing.T) {
 }
 
 // The task stands in for a person who saves the file while it runs.
-func TestEditDuringATaskStaysOnceATaskHasMadeNone(t *testing.T) {
+func TestEachEditDuringATaskIsKept(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	s := newShop(t, 1)
-	for _, script := range []string{"printf monday > price.sql", "true", "printf friday > price.sql", "true"} {
+	for _, script := range []string{"printf monday > price.sql", "printf friday > price.sql", "true"} {
 		s.run(s.machines[0], s.job("sent", script))
 	}
 	s.wantKept("friday", "monday")
-}
-
-func TestShardsAtOnceThatEditTheirFileKeepOneCopy(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	s := newShop(t, 1)
-	b := s.machines[0]
-	var running []task.ExecutionID
-	for i := range 4 {
-		x := b.start(s.job("sent", fmt.Sprintf("printf %d > price.sql; echo edited; exec sleep 600", i)), far())
-		b.until("the task has edited its file", func() bool { return b.log(x, "stdout") != "" })
-		running = append(running, x)
-	}
-	s.wantKept("2")
-	for _, x := range running {
-		b.r.Stop(x, task.StopCancel, 0)
-		b.exit(x)
-	}
-	s.run(b, s.job("sent", "true"))
-	s.wantKept("3")
 }
 
 func TestProcessOfAnotherUserKeepsTheFilesOfItsWorkdir(t *testing.T) {
@@ -237,7 +216,7 @@ func TestProcessOfAnotherUserKeepsTheFilesOfItsWorkdir(t *testing.T) {
 	for i, script := range []string{"true", "true", "printf first > price.sql", "printf second > price.sql", "true"} {
 		s.run(s.machines[0], s.job(fmt.Sprint(i), script))
 	}
-	s.wantKept("of root", "second")
+	s.wantKept("first", "of root", "second")
 	info, err := os.Stat(filepath.Join(s.dir, replaced.DirName))
 	if err != nil || !nobody.Owner().Owns(info) {
 		t.Errorf("the folder is not the user's: %v", err)

@@ -2,10 +2,9 @@
 // .lanjobs-replaced, whose layout, below, is a stored format.
 //
 //	replace.go   keeps and then renames; it has all exceptions
-//	folder.go    keeps a file that a command replaces, by a hard link
+//	folder.go    keeps a file that a command replaces, by a hard link unless it has other links
 //	disks.go     finds the store on the file's own disk
 //	workdir.go   keeps a file that a node replaces in a workdir, by a copy
-//	edits.go     holds one copy of a file that the tasks of a stage edit at each run
 //	obsolete.go  moves aside a file that nothing replaces, and removes emptied folders
 //	store.go     gives each kept file its name
 //	owner.go     notes who may let a kept file expire
@@ -24,11 +23,10 @@
 //	                                    timed-RESULTS-LINE-SECONDS for any other command with --keep-replaced
 //	.lanjobs-disks/DIR/.lanjobs-replaced/   a pointer: DIR is on another disk, and has a store of its own
 //	.lanjobs-notes/originals/           the user has been told that originals are kept here
-//	.lanjobs-notes/ID.STAGE.SUM/        in a workdir: a task has left the file with this content
-//	.lanjobs-notes/ID.STAGE.SUM.DAY/    in a workdir: the copy of that day gives way to the stage's next edit
+//	.lanjobs-notes/ID.*/                notes of releases up to 0.13.0 in a workdir. They are ignored
 //	SUM-NAME                            a file that 0.7.0 has kept in a workdir. It stays, like all that people put beside the days
 //
-// ID, RECORD, SOURCES, RESULTS, LINE, STAGE and SUM are the first 16 digits of a SHA-256. A file whose size no longer fits its note never expires.
+// ID, RECORD, SOURCES, RESULTS, LINE and SUM are the first 16 digits of a SHA-256. A file whose size no longer fits its note never expires.
 //
 // # When something fails
 //

@@ -26,7 +26,7 @@ type Replacement struct {
 	IsOriginal   bool // the draft was made from the file that it replaces
 }
 
-// Keeper stores the files that Replace must not lose. Folder.KeeperFor and Workdir.KeeperFor return one.
+// Keeper stores the files that Replace must not lose. Workdir is one, and Folder.KeeperFor returns one.
 type Keeper interface {
 	// keep returns the zero Kept if the keeper takes no file of this kind.
 	keep(old *oldFile) (Kept, error)
@@ -36,7 +36,6 @@ type Keeper interface {
 type Kept struct {
 	Path            string
 	Store           string // the folder DirName that has it
-	IsNew           bool   // there was no copy before
 	IsFirstOriginal bool   // the store has had no file with Replacement.IsOriginal before
 
 	undo func() // nil if the copy stays after a failed rename

@@ -17,8 +17,8 @@ func (w Workdir) Rescue(from *os.Root, name string) (string, error) {
 		return "", err
 	}
 	defer s.close()
-	kept, isNew, err := Workdir{Root: from, Now: w.Now}.keepOnce(s, v)
-	return w.keptAs(kept, isNew).Path, err
+	kept, err := Workdir{Root: from, Now: w.Now}.keepOnce(s, v)
+	return w.keptAs(kept).Path, err
 }
 
 // nearestFolder is a parent in which a missing folder has the mode of the nearest one above it.

@@ -17,7 +17,7 @@ import (
 	"lanjobs/task/text/clip"
 )
 
-// Workdir keeps the replaced files of a folder in which tasks work. They belong to the User. No link leads it out of that folder.
+// Workdir is the Keeper for the replaced files of a folder in which tasks work. They belong to the User. No link leads it out of that folder.
 type Workdir struct {
 	Root *os.Root
 	Now  time.Time // in the time zone of this machine
@@ -56,44 +56,33 @@ func read(root *os.Root, name string) (Version, error) {
 	return Version{Name: name, Size: size, Sum: task.Sum(fmt.Sprintf("%x", hash.Sum(nil))), Modified: info.ModTime(), mode: info.Mode()}, err
 }
 
-// KeeperFor returns a Keeper for the files of the workdir. editorOf returns the Editor whose task has left a version, or "".
-func (w Workdir) KeeperFor(editorOf func(Version) Editor) Keeper { return workdirKeeper{w, editorOf} }
-
-type workdirKeeper struct {
-	Workdir
-	editorOf func(Version) Editor
-}
-
 // keep takes only regular files. A link that is replaced leaves its target as it is.
-func (k workdirKeeper) keep(old *oldFile) (Kept, error) {
+func (w Workdir) keep(old *oldFile) (Kept, error) {
 	if !old.info.Mode().IsRegular() {
 		return Kept{}, nil
 	}
-	kept, err := k.keepRegular(old)
+	kept, err := w.keepRegular(old)
 	if err != nil {
 		return Kept{}, &KeepError{Dir: DirName, Err: err}
 	}
 	return kept, nil
 }
 
-func (k workdirKeeper) keepRegular(old *oldFile) (Kept, error) {
+func (w Workdir) keepRegular(old *oldFile) (Kept, error) {
 	v, err := old.read()
 	if errors.Is(err, fs.ErrPermission) {
-		return k.moveUnreadable(old.Name, old.info.Size())
+		return w.moveUnreadable(old.Name, old.info.Size())
 	}
 	if err != nil {
 		return Kept{}, err
 	}
-	if editor := k.editorOf(v); editor != "" {
-		return k.keepEdit(v, editor)
-	}
-	return k.keepCopy(v)
+	return w.keepCopy(v)
 }
 
 // keptAs describes the file that has a name in the workdir's store.
-func (w Workdir) keptAs(name string, isNew bool) Kept {
+func (w Workdir) keptAs(name string) Kept {
 	store := filepath.Join(w.Root.Name(), DirName)
-	return Kept{Path: filepath.Join(store, name), Store: store, IsNew: isNew}
+	return Kept{Path: filepath.Join(store, name), Store: store}
 }
 
 // keepCopy copies a version, unless it is kept already. It neither moves nor links the file, because another machine may put a job's file in
@@ -104,12 +93,11 @@ func (w Workdir) keepCopy(v Version) (Kept, error) {
 		return Kept{}, err
 	}
 	defer s.close()
-	kept, isNew, err := w.keepOnce(s, v)
+	kept, err := w.keepOnce(s, v)
 	if err != nil {
 		return Kept{}, err
 	}
-	s.dropNotes(func(n editNote) bool { return n.isCopy() && n.file == idOf(v.Name) && n.sum == idOf(string(v.Sum)) })
-	return w.keptAs(kept, isNew), nil
+	return w.keptAs(kept), nil
 }
 
 // moveUnreadable moves a file of another user out of the way.
@@ -121,19 +109,20 @@ func (w Workdir) moveUnreadable(name string, size int64) (Kept, error) {
 	defer s.close()
 	put := s.claiming(func(kept string) error { return fileop.RenameIn(w.Root, name, path.Join(DirName, kept)) })
 	kept, err := s.add(File{Name: name, Size: size, Owner: User}, w.Now, put, func(string) bool { return false })
-	return w.keptAs(kept, true), err
+	return w.keptAs(kept), err
 }
 
 // keepOnce returns the name of a copy in the store.
-func (w Workdir) keepOnce(s *store, v Version) (kept string, isNew bool, err error) {
+func (w Workdir) keepOnce(s *store, v Version) (kept string, err error) {
 	if kept := s.find(v); kept != "" {
-		return kept, false, nil
+		return kept, nil
 	}
 	draft := draftName()
 	defer func() { _ = fileop.RemoveIn(s.Root, draft) }() // it is gone after a rename
 	if err := w.copyTo(s, draft, v); err != nil {
-		return "", false, err
+		return "", err
 	}
+	isNew := false
 	// A link shows the whole content at once, so that a writer who keeps the same version finds it there.
 	put := func(kept string) error {
 		err := s.Link(draft, kept)
@@ -147,7 +136,7 @@ func (w Workdir) keepOnce(s *store, v Version) (kept string, isNew bool, err err
 	if err == nil && isNew {
 		_ = s.Chmod(kept, v.mode.Perm()) // some file systems refuse it
 	}
-	return kept, isNew, err
+	return kept, err
 }
 
 // copyTo writes a private copy of a version.

@@ -11,15 +11,11 @@ import (
 type History struct {
 	Files map[string]File   `json:"files,omitempty"` // by name
 	Sends map[string][]Send `json:"sends,omitempty"` // by name
-	// InUse has the files that another task of the same stage is using.
-	InUse []string `json:"in_use,omitempty"`
 }
 
 // File is what this machine remembers about a name.
 type File struct {
-	Written task.Sum        `json:"written,omitempty"` // the last content that it has put there
-	Left    task.Sum        `json:"left,omitempty"`    // the last other content that it has found there at the end of a task
-	LeftBy  replaced.Editor `json:"left_by,omitempty"`
+	Written task.Sum `json:"written,omitempty"` // the last content that it has put there
 }
 
 // AddWritten adds what another node of this machine has written.
@@ -40,15 +36,4 @@ func (h *History) HasWritten(v replaced.Version) bool {
 	sends := h.Sends[v.Name]
 	isSource := func(s Send) bool { return s.isOf(v) && s.SourceDate == task.DateOf(v.Modified) }
 	return slices.ContainsFunc(sends, func(s Send) bool { return s.mayHaveWritten(v) }) && !slices.ContainsFunc(sends, isSource)
-}
-
-// EditedBy returns the editor during whose task a file has become a version, or "". starting is the editor of the task that asks.
-func (h *History) EditedBy(v replaced.Version, starting replaced.Editor) replaced.Editor {
-	switch file := h.Files[v.Name]; {
-	case file.Left == v.Sum:
-		return file.LeftBy
-	case slices.Contains(h.InUse, v.Name):
-		return starting
-	}
-	return ""
 }
