@@ -32,8 +32,8 @@ var ownFilesOnly = []struct{ places, why string }{
 	{"cli/files/syncer/mounts.go cli/files/receipts cli/client/logins.go", "a command's files in or beside the data folder"},
 	{"cli/commands/run/written.go", "the files that a run without a node has rescued beside the data folder; they expire, as in a cluster"},
 	{"cli/files/syncer/file.go:TryWriting cli/commands/run/typed/look.go", "they delete the probe that they have just made"},
-	{"cli/files/blocks cli/jobwork/follow/spool.go cli/commands/jobs/scheduledraft.go cli/commands/upgrade cli/commands/selftest cli/help.go", "temporary files"},
-	{"cli/video/join.go cli/video/plan.go cli/video/source.go cli/video/workspace.go", "they run as tasks in a private folder"},
+	{"cli/files/blocks cli/commands/run/typed/pipe.go:saveStdin cli/jobwork/follow/spool.go cli/commands/jobs/scheduledraft.go cli/commands/upgrade cli/commands/selftest cli/help.go", "temporary files"},
+	{"cli/video/join.go cli/video/mp4.go cli/video/plan.go cli/video/source.go cli/video/workspace.go", "they run as tasks in a private folder"},
 	{"cli/commands/intask/video.go cli/commands/intask/selftest.go", "they run as tasks in a private folder"},
 	{"cli/localnode cli/system cli/commands/nodeadmin/log.go", "the service, the locks and the log of a node"},
 	{"cli/commands/nodeadmin/serviceinstall.go cli/commands/nodeadmin/joininstall.go", "they install the program itself"},
@@ -123,12 +123,16 @@ func destructiveUses(t *testing.T, name, text string) (uses []destructiveUse) {
 			switch node := node.(type) {
 			case *ast.CallExpr:
 				arguments[node.Fun] = append([]ast.Expr{}, node.Args...) // never nil
+			case *ast.BinaryExpr:
+				arguments[node.X] = []ast.Expr{} // a field that is compared with nil is not passed on
 			case *ast.Ident:
 				if node.Name == "KeepsNone" { // replaced.Replace then keeps nothing
 					uses = append(uses, destructiveUse{function, node.Name})
 				}
 			case *ast.SelectorExpr:
-				if isDestructive(node, arguments[node], imports) {
+				_, isOfPackage := imports[types.ExprString(node.X)]
+				mayBeOfFile := isOfPackage || !within(name, "fsm") // the ledger opens no file, and has many sets with Remove
+				if mayBeOfFile && isDestructive(node, arguments[node], imports) {
 					uses = append(uses, destructiveUse{function, types.ExprString(node)})
 				}
 			}
