@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"lanjobs/task"
@@ -337,9 +336,12 @@ func (ix *resultIndex) equal(other *resultIndex) bool {
 		if len(ix.byName[name]) != len(other.byName[name]) || slices.ContainsFunc(ix.byName[name], differs) {
 			return false
 		}
+		if ix.folders[name] != other.folders[name] {
+			return false
+		}
 	}
 	hasSameCounts := ix.total == other.total && ix.failed == other.failed && ix.untouched == other.untouched && ix.written == other.written
-	return len(ix.byName) == len(other.byName) && maps.Equal(ix.folders, other.folders) && hasSameCounts
+	return len(ix.byName) == len(other.byName) && len(ix.folders) == len(other.folders) && hasSameCounts
 }
 
 // gpus checks that each lease has the GPUs that its stage asks for, and that no GPU is booked beyond its size.

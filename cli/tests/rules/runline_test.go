@@ -59,9 +59,9 @@ func TestEveryFieldOfARunRequestIsUsed(t *testing.T) {
 	tier.Slow(t)
 	code := checkRun(t)
 	request := code.checked["lanjobs/cli/commands/run/request"]
-	parse := request.Scope().Lookup("read")
+	parse := request.Scope().Lookup("parseSorted")
 	if parse == nil {
-		t.Fatal("package request has no function read: name the function that parses a line here")
+		t.Fatal("package request has no function parseSorted: name the function that parses an invocation here")
 	}
 	used := code.readFromOutside(request, parse)
 	var check func(group *types.Struct, path string)
