@@ -54,7 +54,8 @@ func (s *State) hadOpenItemsBefore(launcher *Job) bool {
 	if sc == nil {
 		return false
 	}
-	for _, id := range slices.Backward(sc.Recent) {
+	for i := len(sc.Recent) - 1; i >= 0; i-- {
+		id := sc.Recent[i]
 		run := s.Jobs.Get(id)
 		if run == nil || id == launcher.ID || !run.State.Final() {
 			continue

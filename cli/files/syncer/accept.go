@@ -9,8 +9,8 @@ import (
 	"lanjobs/task"
 )
 
-// This file implements --accept. The manifest records an accepted result as if a job had delivered its present content, or as the user's
-// edit. So the acceptance survives a move or a copy of the folder, and ends when the content changes.
+// This file implements --accept. The manifest records an accepted result as if a job had delivered its present content. So the acceptance
+// survives a move or a copy of the folder, and ends when the content changes.
 
 // acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names. If one of those names matches no
 // doubt, it clears none and returns a usage error.
@@ -26,7 +26,7 @@ func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 			continue
 		}
 		coversItem := named.covers(s.Path)
-		for _, path := range pl.resultsInDoubt(ctx, s) {
+		for _, path := range pl.resultsInDoubt(s) {
 			if named.covers(pl.paths.abs(path)) || coversItem {
 				covered[s] = append(covered[s], path)
 			}
@@ -48,16 +48,14 @@ func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 }
 
 // resultsInDoubt returns the manifest paths of the results that a step's doubt concerns. Its verdict names only the first of them.
-func (pl *planner) resultsInDoubt(ctx context.Context, s *Step) (paths []string) {
-	e := pl.manifest.get(s.source.path)
-	results := e.results
+func (pl *planner) resultsInDoubt(s *Step) (paths []string) {
+	results := pl.manifest.get(s.source.path).results
 	if s.Action == Adopt {
 		results = s.destinationSnapshots()
 	}
 	for _, r := range results {
 		there, err := pl.scanner.fileAt(r.path)
-		hasChanged := s.verdict.Kind == Changed && pl.inv.hasChanged(ctx, pl.scanner, &e, r)
-		if hasChanged || err == nil && (there.path == s.doubted || there.Size == 0 || s.verdict.Kind == Unfinished) {
+		if err == nil && (there.path == s.doubted || there.Size == 0 || s.verdict.Kind == Unfinished) {
 			paths = append(paths, r.path)
 		}
 	}
@@ -73,11 +71,7 @@ func (pl *planner) accept(ctx context.Context, s *Step, paths []string) {
 			return r
 		}
 		there, _ := pl.scanner.fileAt(r.path) // a file that cannot be read gets no checksum, and stays in doubt
-		accepted := snapshot{path: r.path, Size: there.Size, sum: there.checksum(ctx)}
-		if s.verdict.Kind == Changed && there.Size > 0 {
-			accepted.Modified = acceptedEditMark
-		}
-		return accepted.withChangeTag(there.Stamp)
+		return snapshot{path: r.path, Size: there.Size, sum: there.checksum(ctx)}.withChangeTag(there.Stamp)
 	}
 	for i, r := range s.results {
 		s.results[i].snapshot = asDelivered(r.snapshot)

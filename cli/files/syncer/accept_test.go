@@ -90,7 +90,7 @@ func TestDoubtIsNewOnlyOnce(t *testing.T) {
 				t.Errorf("IsNew is %t, want %t", got, want)
 			}
 		}
-		w.write("a.out", "w(1)")
+		w.write("a.out", "mended")
 		w.wantRun(Summary{Done: 1})
 	}
 }

@@ -36,7 +36,7 @@
 //	mover         finds the entries of folders and files that have moved (moves.go, filemoves.go)
 //	decide        chooses an item's action (decide.go) from the facts about it (planitem.go); otherjobs.go recognises results of other jobs
 //	collisions.go keeps two items from making the same result, and a result from counting as an item
-//	reviewer      finds results that may be incomplete (doubt.go, verdict.go, markers.go, changedresults.go, stopped.go, truncation.go)
+//	reviewer      finds results that may be incomplete (doubt.go, verdict.go, markers.go, stopped.go, truncation.go)
 //	accept.go     settles the doubts that the user has accepted
 //	readiness.go  holds back the sources that are still being written
 //
@@ -45,7 +45,7 @@
 //	Delivery      records the results of one job, and decides which files they may replace (delivery.go, secondpass.go, obsolete.go, watch.go)
 //	printer       prints the output of rows in list order (printer.go); rowdelivery.go takes that output from a job
 //	retryCheck    runs again when the jobs have ended; the run fetches the newer successes, or runs those items again
-//	latechanges.go finds the sources that have arrived or changed while the jobs ran; changedresults.go does so for results
+//	latechanges.go finds the sources that have arrived or changed while the jobs ran; lostresults.go finds the results that have vanished
 //
 // The package keeps the laws "one more run equals a fresh run", "a replaced file is kept", "moving changes nothing" and
 // "up to date means whole" (docs/internals/laws.md). An edited source and a name that is used again look the same, so a run does not guess:

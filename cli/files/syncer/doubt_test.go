@@ -41,7 +41,9 @@ func TestVerdictDoesNotOutlastAChangeThatAnEarlierReleaseHasSeen(t *testing.T) {
 	w.checker = textChecker{}
 	w.wantRun(Summary{Done: 1})
 	w.write("a.out", "w(")
-	w.retagAsEarlierReleases()
+	w.checker = nil
+	w.wantRun(Summary{Done: 1})
+	w.checker = textChecker{}
 	w.wantRun(oneDoubtful)
 }
 

@@ -39,7 +39,7 @@ func (m *mover) followFiles(ctx context.Context) {
 			search.fromOtherManifests(ctx)
 			continue
 		}
-		if search.fromCopy(ctx) || search.fromOwners(ctx) || search.fromOtherManifests(ctx) {
+		if search.fromCopy() || search.fromOwners(ctx) || search.fromOtherManifests(ctx) {
 			continue
 		}
 		results := search.existingResults()
@@ -85,7 +85,7 @@ func (search *entrySearch) isKnown(ctx context.Context) bool {
 // fromCopy handles a source that was copied and has no recorded checksum: it refreshes the stamp in the item's own finished entry, and reports
 // whether it did. The size must be unchanged, and either the source has kept its mtime within the disk's precision, or all results have lost theirs
 // too.
-func (search *entrySearch) fromCopy(ctx context.Context) bool {
+func (search *entrySearch) fromCopy() bool {
 	e := &search.own
 	if e.state != stateDone || e.sum != "" || e.Size != search.source.Size || e.Same(search.source.Stamp) {
 		return false
@@ -93,7 +93,7 @@ func (search *entrySearch) fromCopy(ctx context.Context) bool {
 	if !search.source.hasMtimeOf(e.Stamp) && !search.wereCopied(e.results) {
 		return false
 	}
-	search.reuse(ctx, e, e.results)
+	search.reuse(e, e.results)
 	return true
 }
 
@@ -152,7 +152,7 @@ func (search *entrySearch) tryReuse(ctx context.Context, e *entry) bool {
 		}
 	}
 	search.manifest.copyEmptyFolders(e.path, search.own.path)
-	search.reuse(ctx, e, e.results)
+	search.reuse(e, e.results)
 	return true
 }
 
@@ -269,7 +269,7 @@ func (search *entrySearch) fromRenamed(ctx context.Context, done *doneIndex, res
 		if !all || !search.isSourceOf(ctx, e) {
 			return false
 		}
-		search.reuse(ctx, e, brought)
+		search.reuse(e, brought)
 		return true
 	}
 	if slices.ContainsFunc(done.byStamp[Stamp{Size: search.source.Size, Modified: search.source.Modified}], takes) {
@@ -295,11 +295,11 @@ func (search *entrySearch) renamedResults(ctx context.Context, e *entry, files [
 
 // reuse gives the item a finished entry that is copied from e, with the given results. It deletes e if that is in this manifest, is no longer an
 // item, and has no other result left on disk.
-func (search *entrySearch) reuse(ctx context.Context, e *entry, results []snapshot) {
+func (search *entrySearch) reuse(e *entry, results []snapshot) {
 	taken := entry{path: search.own.path, Stamp: search.source.Stamp, sum: e.sum, state: stateDone, cacheKey: e.cacheKey, output: e.output}
 	taken.note = parseVerdict(e.note).String() // the user may have accepted the source
 	taken.stopped = e.stopped
-	taken.results = search.inv.retagResults(ctx, search.scanner, &entry{path: taken.path, results: results})
+	taken.results = task.Map(results, search.scanner.tagResult)
 	taken.oldResults = slices.DeleteFunc(search.own.allResults(), func(c snapshot) bool { return len(search.paths.findIn(c.path, results)) > 0 })
 	staysBehind := func(c snapshot) bool {
 		return len(search.paths.findIn(c.path, results)) == 0 && !search.scanner.isGone(c.path)

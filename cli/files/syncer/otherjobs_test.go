@@ -31,7 +31,7 @@ func TestResultOfAnotherJobIsMadeAgainAndKept(t *testing.T) {
 	w.wantFile("c.out", "a stranger's")
 	w.write("a.out", "forced")
 	w.write("b.out", "an edit")
-	w.wantRun(Summary{Done: 2, Doubtful: 1, Made: 1, Jobs: 1})
+	w.wantRun(Summary{Done: 3, Made: 1, Jobs: 1})
 	w.wantFile("a.out", "w(1)")
 	w.wantFile("b.out", "an edit")
 	w.wantKept("forced", "old")

@@ -221,7 +221,7 @@ func (e *entry) isDoneInPlace() bool {
 func (c *retryCheck) hasEditedResult(ctx context.Context, e *entry, retried task.JobID) bool {
 	return e.state == stateDone && slices.ContainsFunc(e.results, func(r snapshot) bool {
 		there, err := c.scanner.fileAt(r.path)
-		if err != nil || !r.isAcceptedEdit() && there.mayMatch(ctx, r) {
+		if err != nil || there.mayMatch(ctx, r) {
 			return false
 		}
 		return !c.inv.isDeliveredBy(ctx, e.last.job, c.scanner, r.path) && !c.inv.isDeliveredBy(ctx, retried, c.scanner, r.path)

@@ -291,8 +291,8 @@ func TestLaterSuccessLeavesAnEditedResult(t *testing.T) {
 	w.cfg.Force = true
 	w.write("a.out", "proofread")
 	w.retry("j1", "a.src", "again")
-	w.wantRun(oneDoubtful)
-	w.wantAccepted(Summary{Done: 1}, "a.out")
+	w.wantRun(Summary{Done: 1})
+	w.wantRun(Summary{Done: 1})
 	w.wantFile("a.out", "proofread")
 	w.wantWarning()
 	if got := strings.Count(w.said.String(), "has newer results for a.src"); got != 1 {

@@ -130,7 +130,7 @@ func (r *syncRun) execute(ctx context.Context, p *Plan, perJob int) (Summary, er
 	}
 	if err == nil {
 		r.deferLateChanges(ctx, p)
-		r.deferLostResults(ctx, p)
+		r.deferLostResults(p)
 	}
 	return r.report(p), err
 }

@@ -74,7 +74,7 @@ func TestEditedResultNeedsForce(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.writes-- // the edit keeps size and date
 	w.write("a.out", "mine")
-	w.wantRun(oneDoubtful)
+	w.wantRun(Summary{Done: 1})
 	w.write("a.src", "2")
 	w.wantRun(oneRefused)
 	w.wantRun(Summary{Failed: 1})

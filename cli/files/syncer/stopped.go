@@ -59,7 +59,7 @@ func (rv *reviewer) checkStopped(ctx context.Context, s *Step, e *entry) {
 	}
 	unchanged := slices.IndexFunc(e.results, func(r snapshot) bool {
 		there, err := rv.scanner.fileAt(r.path)
-		return err == nil && !r.isAcceptedEdit() && there.mayMatch(ctx, r)
+		return err == nil && there.mayMatch(ctx, r)
 	})
 	if unchanged < 0 && len(e.results) > 0 {
 		return

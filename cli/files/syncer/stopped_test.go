@@ -43,9 +43,6 @@ func TestResultOfAStoppedTaskIsSettledByAChange(t *testing.T) {
 	for _, checker := range []Checker{nil, textChecker{}} {
 		w := stoppedWorld(t, checker)
 		w.write("a.out", "w(2)")
-		if checker == nil { // nothing can tell that the new content is whole
-			w.wantAccepted(Summary{Done: 1}, "a.out")
-		}
 		w.wantRun(Summary{Done: 1})
 		w.wantRun(Summary{Done: 1})
 	}

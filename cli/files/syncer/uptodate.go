@@ -48,10 +48,8 @@ func (sf *staleFilter) staleItems(ctx context.Context, items []Item) (rest []Ite
 			sf.suspects = append(sf.suspects, item)
 		case verdicts[i] == resultsTouched && sf.resultsExist(ctx, item, entries[i].results):
 			e := *entries[i]
-			e.results = sf.inv.retagResults(ctx, sf.scanner, &e)
-			if !slices.Equal(e.results, entries[i].results) {
-				sf.store.manifest.put(e)
-			}
+			e.results = task.Map(e.results, sf.scanner.tagResult)
+			sf.store.manifest.put(e)
 			sf.suspects = append(sf.suspects, item)
 		default:
 			rest = append(rest, item)
@@ -88,8 +86,7 @@ func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
 		if err != nil || r.withChangeTag(now) != r {
 			return resultsTouched
 		}
-		hasOtherSize := now.Size != r.Size && sf.inv.Checker == nil // earlier releases have tagged a changed result too
-		isSuspect = isSuspect || hasOtherSize || r.isUnexpectedlyEmpty(now.Size, e.Size)
+		isSuspect = isSuspect || r.isUnexpectedlyEmpty(now.Size, e.Size)
 	}
 	if isSuspect {
 		return needsReview
