@@ -49,10 +49,11 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, series.Reloa
 	if err != nil {
 		return nil, nil, err
 	}
-	if note := s.DropResultFolders(&s.Survey); note != "" {
-		e.call.Report.Note("lanjobs: note: %s", note)
-	}
 	s.History = transfer.NewHistory(e.call)
+	listed := s.Folders
+	if note := s.DropResultFolders(&s.Survey); note != "" {
+		s.History.ReportResultFolders(e.call, note, listed, s.Folders, s.PathOf)
+	}
 	s.Streams = e.streams()
 	isLibrary := !e.request.Results.Sync
 	if isLibrary && e.request.Output.Table {

@@ -45,7 +45,7 @@ func (e *entry) lastResults() []snapshot {
 type obsoleteResult struct {
 	*file
 	name       string // its path in the manifest
-	top        string // the result folder that has it, if only its item fills that; otherwise ""
+	top        string // the folders below it go if the file leaves them empty; "" keeps all
 	mayMove    bool
 	isInTheWay bool // of a new result
 	isVersion  bool // all new results have other names
@@ -108,6 +108,11 @@ func (d *Delivery) findObsolete(ctx context.Context, item string, e *entry, resu
 		isSurplus := isFewerOfTheSame && !run.cfg.keepsNone()
 		if folder := ownFolderOf(old); folder != "" {
 			s.top, isSurplus = run.paths.abs(folder), isRenewed[folder]
+		}
+		for dir := path.Dir(old.path); s.isInTheWay && dir != path.Dir(dir); dir = path.Dir(dir) {
+			if newTree.files[dir] { // that folder must go too
+				s.top = filepath.Dir(run.paths.abs(dir))
+			}
 		}
 		s.mayMove = (isSurplus || s.isInTheWay) && d.stopped[item] == "" && d.isAsDelivered(ctx, item, there, run.paths.findIn(old.path, earlier))
 		all = append(all, s)

@@ -7,7 +7,9 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 
 	"lanjobs/cli/command"
@@ -165,4 +167,29 @@ func packAndVerify(ctx context.Context, tree *folderitem.Tree, sum task.Sum, w i
 		return err
 	}
 	return buffered.Flush()
+}
+
+// ReportResultFolders prints the note of folderitem.Listing.WithoutResults, which has reduced the items listed to kept. It is a warning if
+// lanjobs has delivered nothing into one of the dropped folders, which is then the user's own.
+func (h *History) ReportResultFolders(c *command.Call, note string, listed, kept []string, pathOf func(item string) string) {
+	isKept := map[string]bool{}
+	for _, item := range kept {
+		isKept[item] = true
+	}
+	if slices.ContainsFunc(listed, func(item string) bool { return !isKept[item] && !h.hasDeliveredInto(pathOf(item)) }) {
+		c.Report.Warn("lanjobs: warning: %s", note)
+		return
+	}
+	c.Report.Note("lanjobs: note: %s", note)
+}
+
+// hasDeliveredInto reports whether a file in or below dir has a receipt.
+func (h *History) hasDeliveredInto(dir string) (found bool) {
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, _ error) error { // what cannot be read has no receipt
+		if found = h.HasDelivered(filepath.Join(dir, name)); found {
+			return fs.SkipAll
+		}
+		return nil
+	})
+	return found
 }

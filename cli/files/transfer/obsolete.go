@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"lanjobs/cli/files/receipts"
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/folders/replaced"
@@ -105,18 +106,19 @@ type predecessor int
 
 const (
 	noPredecessor predecessor = iota
-	unknownFile               // another content, without a receipt; the job has not sent it
+	unknownFile               // it has no receipt, and the job has not sent it
 	earlierResult
 )
 
 // notePredecessor records what a result has found at its destination. Call it before the result gets its receipt.
 func (r *Results) notePredecessor(in *incoming, isEqual bool) {
 	receipt := r.History.ReceiptAt(in.path)
+	r.oldReceipts.LoadOrStore(in.Name, receipt)
 	isFetchedAgain := isEqual && receipt.Job == r.Job
 	switch {
 	case receipt.Sum != "" && !isFetchedAgain:
 		r.predecessors.LoadOrStore(in.Name, earlierResult)
-	case receipt.Sum == "" && !isEqual && in.role == roleNone:
+	case receipt.Sum == "" && in.role == roleNone:
 		r.predecessors.LoadOrStore(in.Name, unknownFile)
 	}
 }
@@ -140,6 +142,11 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 	folders := r.completeFolders(exclusive, list)
 	var moved, ofOtherAttempt, unknown []string
 	for _, folder := range slices.Sorted(maps.Keys(folders)) {
+		isInFolder := func(v apitype.ResultView) bool { return v.IsResult() && exclusive.FolderOf(v.File) == folder }
+		isUnit := sync.OnceValue(func() bool { // and no collection, such as one of dated backups
+			return folders[folder] == earlierResult || wasRetried(ctx, r.Call, r.Job, list[slices.IndexFunc(list, isInFolder)])
+		})
+		namedBefore := len(ofOtherAttempt) + len(unknown)
 		for _, name := range r.filesIn(folder, exclusive) {
 			if isListed[syncer.Fold(name)] {
 				continue
@@ -147,9 +154,9 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 			_, wasCopied := r.copied.Load(name)
 			mayLeave := false
 			switch {
-			case r.Step != nil, wasCopied, r.Force && (folders[folder] == earlierResult || r.isOfOtherAttempt(name)):
+			case r.Step != nil, wasCopied, r.Force && (folders[folder] == earlierResult || r.isOfOtherAttempt(name, isUnit)):
 				mayLeave = r.mayRemove(ctx, name)
-			case r.isOfOtherAttempt(name) && r.mayRemove(ctx, name):
+			case r.isOfOtherAttempt(name, isUnit) && r.mayRemove(ctx, name):
 				ofOtherAttempt = append(ofOtherAttempt, name)
 			case folders[folder] == unknownFile && r.Sources.roleOf(filepath.Join(r.Into, name)) == roleNone:
 				unknown = append(unknown, name)
@@ -163,9 +170,27 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 			}
 			moved = append(moved, name)
 		}
+		if len(ofOtherAttempt)+len(unknown) > namedBefore {
+			r.restoreReceipts(list, isInFolder, folders[folder])
+		}
 	}
 	r.warnOfMoved(moved)
 	return cmp.Or(err, r.mixedFolderError(ofOtherAttempt, unknown))
+}
+
+// restoreReceipts takes back the receipts that would hide from the next command what this one has found in a mixed folder.
+func (r *Results) restoreReceipts(list []apitype.ResultView, isInFolder func(apitype.ResultView) bool, found predecessor) {
+	if r.History == nil {
+		return
+	}
+	for _, v := range list {
+		stored, _ := r.oldReceipts.Load(v.Name)
+		old, _ := stored.(receipts.Receipt)
+		if isInFolder(v) && (found == unknownFile || old.Sum == v.Sum) {
+			r.History.book.Add(filepath.Join(r.Into, v.Name), old)
+		}
+	}
+	r.History.save()
 }
 
 // mixedFolderError returns the error for the surplus files that have stayed in result folders, or nil if there are none.
@@ -180,7 +205,7 @@ func (r *Results) mixedFolderError(ofOtherAttempt, unknown []string) error {
 	case len(unknown) > 0:
 		return task.NewProblem(task.ErrConflict, "the results have arrived, but their folder also has "+wording.Count(len(unknown), "file")+
 			" that this job has not made: "+show(unknown)+". lanjobs has no record of that folder, so it cannot tell which are out of date.",
-			"Delete those that are. To collect files in a folder, end its name in the results with /")
+			"Delete those files, or move them away. To collect files in a folder, end its name in the results with /")
 	}
 	return nil
 }
@@ -191,8 +216,8 @@ func (r *Results) warnOfMoved(names []string) {
 	}
 }
 
-// clearWay makes room for the results that were a folder last time and are a file now, or the other way round. What it may not remove
-// stays, and the delivery of that result reports it.
+// clearWay makes room for the results that were a folder last time and are a file now, or the other way round. An obstacle that it may not
+// remove whole stays whole, and the delivery of that result reports it.
 func (r *Results) clearWay(ctx context.Context, results []apitype.ResultView, tried map[string]bool) {
 	mayReplace := r.Force || r.Step != nil || r.Gate != nil
 	if !mayReplace || r.Sources == nil || r.Aside != "" {
@@ -209,9 +234,13 @@ func (r *Results) clearWay(ctx context.Context, results []apitype.ResultView, tr
 		if obstacle == "" {
 			continue
 		}
-		for _, file := range r.filesIn(obstacle, nil) {
-			isObsolete := r.Gate == nil && !isListed()[syncer.Fold(file)] && r.mayRemove(ctx, file) // --sync has moved its own
-			if isObsolete && r.moveAside(file, "") == nil {
+		files, mayAllGo := r.filesInTheWay(ctx, obstacle, isListed())
+		isOurs := r.Force || r.Step != nil || r.isInDeliveredFolder(obstacle)
+		if !mayAllGo || !isOurs {
+			continue
+		}
+		for _, file := range files {
+			if r.moveAside(file, "") == nil {
 				moved = append(moved, file)
 				r.predecessors.Store(name, earlierResult)
 			}
@@ -219,6 +248,32 @@ func (r *Results) clearWay(ctx context.Context, results []apitype.ResultView, tr
 		replaced.RemoveEmptyFolders(filepath.Join(r.Into, obstacle))
 	}
 	r.warnOfMoved(moved)
+}
+
+// filesInTheWay returns the files in an obstacle, and whether all of them may be removed. --sync has already moved those that it may.
+func (r *Results) filesInTheWay(ctx context.Context, obstacle string, isListed map[string]bool) (files []string, mayAllGo bool) {
+	err := fs.WalkDir(os.DirFS(r.Into), obstacle, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		isObsolete := r.Gate == nil && e.Type().IsRegular() && !isListed[syncer.Fold(name)] && r.mayRemove(ctx, name)
+		if !isObsolete {
+			return fs.ErrExist
+		}
+		files = append(files, name)
+		return nil
+	})
+	return files, err == nil
+}
+
+// isInDeliveredFolder reports whether a name is, or lies in, a result folder that lanjobs has delivered.
+func (r *Results) isInDeliveredFolder(name string) bool {
+	for ; name != "."; name = path.Dir(name) {
+		if r.History.ReceiptAt(filepath.Join(r.Into, name)).Folder.Files > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // obstacleTo returns the folder that has the name of a result, or the file that has the name of one of its folders, or "".
@@ -249,12 +304,15 @@ func (r *Results) lstat(name string) (fs.FileInfo, error) {
 	return root.Lstat(name)
 }
 
-// isOfOtherAttempt reports whether a file was delivered from this job, or from a job with the same work since this one was submitted. A repeated
-// run --sync starts such a job.
-func (r *Results) isOfOtherAttempt(name string) bool {
+// isOfOtherAttempt reports whether a file was delivered from this job. If its folder is a unit, a job with the same work counts too, if it has
+// delivered the file since this one was submitted. A repeated run --sync starts such a job.
+func (r *Results) isOfOtherAttempt(name string, isUnit func() bool) bool {
 	file := filepath.Join(r.Into, name)
 	receipt := r.History.ReceiptAt(file)
-	return receipt.Job == r.Job || receipt.Work != "" && r.Sources.isWrittenSinceSubmit(file) && receipt.Work == r.Sources.work()
+	if receipt.Job == r.Job {
+		return true
+	}
+	return receipt.Work != "" && r.Sources.isWrittenSinceSubmit(file) && receipt.Work == r.Sources.work() && isUnit()
 }
 
 // completeFolders returns the folders of the set whose files have all been delivered, and come from one task that was not told to stop.
@@ -301,7 +359,8 @@ func (r *Results) filesIn(folder string, exclusive ResultSet) (files []string) {
 func (r *Results) mayRemove(ctx context.Context, name string) bool {
 	file := filepath.Join(r.Into, name)
 	if r.Step != nil {
-		return r.Sources.roleOf(file) != roleNone && r.Sources.hasSent(name, syncer.SumOf(ctx, file))
+		isSent := r.Sources.roleOf(file) != roleNone && r.Sources.hasSent(name, syncer.SumOf(ctx, file))
+		return isSent && !r.Step.isBehindLink(r.Into, name)
 	}
 	isEditedOriginal := r.History.ReceiptAt(file).Pass != ""
 	return !isEditedOriginal && !r.Sources.isNamed(file) && r.History.Find(ctx, r.Into, name, "") != nil

@@ -25,6 +25,7 @@ func (h *home) fetch(r *Results, st task.StageSpec, results []apitype.ResultView
 		return apitype.List[apitype.ResultView]{Items: results}
 	})
 	r.Call, r.Job, r.Into, r.History, r.Sources = h.call, cmp.Or(r.Job, "j1"), h.into, h.history(), WatchSources(h.call, spec, h.into)
+	r.Sources.submitted = h.submitted
 	return r.Finish(h.t.Context())
 }
 
@@ -152,14 +153,86 @@ func TestFileBecomesAFolderAndBack(t *testing.T) {
 }
 
 // The folder has no receipts, as after mv.
-func TestSurplusFilesOfAnUnknownFolderAreNamed(t *testing.T) {
-	h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"m"}}
-	h.must(os.Mkdir(filepath.Join(h.into, "m"), 0o777))
-	h.put("m/head", "old")
-	h.put("m/ref", "old")
-	err := h.fetch(&Results{Force: true}, st, madeFiles("m/head"))
-	if !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "m/ref") || h.read("m/head") != "x" || h.read("m/ref") != "old" {
-		t.Errorf("got the error %v, want a conflict that names m/ref, which stays", err)
+func TestSurplusFilesOfAnUnknownFolderAreNamedUntilTheyAreGone(t *testing.T) {
+	for _, head := range []string{"old", "x"} {
+		h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"m"}}
+		h.must(os.Mkdir(filepath.Join(h.into, "m"), 0o777))
+		h.put("m/head", head)
+		h.put("m/ref", "old")
+		for _, id := range []task.JobID{"j1", "j2"} {
+			err := h.fetch(&Results{Job: id, Force: true}, st, madeFiles("m/head", "m/new"))
+			if !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "m/ref") || h.read("m/head") != "x" || h.read("m/ref") != "old" {
+				t.Errorf("%s over %q: got the error %v, want a conflict that names m/ref, which stays", id, head, err)
+			}
+		}
+		h.must(os.Remove(filepath.Join(h.into, "m/ref")))
+		h.must(h.fetch(&Results{Job: "j3", Force: true}, st, madeFiles("m/head", "m/new")))
+	}
+}
+
+func TestEarlierJobDisplacesALaterOneOnlyInAFolderThatIsNoCollection(t *testing.T) {
+	for name, c := range map[string]struct {
+		common  []string
+		attempt int
+		isUnit  bool
+	}{
+		"dated backups":   {attempt: 1},
+		"a repeated name": {attempt: 1, common: []string{"a/head"}, isUnit: true},
+		"a retried task":  {attempt: 2, isUnit: true},
+	} {
+		h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"a"}}
+		h.api.Reply(apitype.GetShard, func(*http.Request) (shard apitype.ShardView) {
+			shard.Attempt = c.attempt
+			return shard
+		})
+		h.must(h.fetch(&Results{Job: "j2"}, st, madeFiles(append(c.common, "a/tuesday")...)))
+		h.submitted = time.Now().Add(-time.Hour)
+		first := madeFiles(append(c.common, "a/monday")...)
+		if err := h.fetch(&Results{}, st, first); (err != nil) != c.isUnit {
+			t.Errorf("%s: got the error %v, want one: %t", name, err, c.isUnit)
+		}
+		h.must(h.fetch(&Results{Force: true}, st, first))
+		if h.has("a/tuesday") == c.isUnit {
+			t.Errorf("%s: after --force, the later file is there: %t", name, c.isUnit)
+		}
+	}
+}
+
+func TestFolderInTheWayStaysWholeIfItHasAFileOfTheUser(t *testing.T) {
+	h, st := newHome(t), task.StageSpec{Shards: 1, Results: []string{"bk"}}
+	h.must(h.fetch(&Results{}, st, madeFiles("bk/a")))
+	h.put("bk/notes", "mine")
+	if err := h.fetch(&Results{Job: "j2", Force: true}, st, madeFiles("bk")); err == nil || !h.has("bk/a") {
+		t.Errorf("got the error %v, and %q are moved; want an error, and none", err, h.kept())
+	}
+}
+
+func TestSyncRemovesEmptyFoldersInTheWayOnlyIfForcedOrDelivered(t *testing.T) {
+	for _, c := range []struct{ force, isDelivered bool }{{}, {force: true}, {isDelivered: true}} {
+		h := newHome(t)
+		if c.isDelivered {
+			h.must(h.fetch(&Results{}, task.StageSpec{Shards: 1, Results: []string{"m"}}, madeFiles("m/head")))
+		}
+		h.must(os.MkdirAll(filepath.Join(h.into, "m/a/x"), 0o777))
+		r := &Results{Call: h.call, Into: h.into, Force: c.force, Gate: struct{ Gate }{}, Sources: &Sources{}, History: h.history()}
+		r.clearWay(t.Context(), madeFiles("m/a"), nil)
+		if isGone := !h.has("m/a"); isGone != (c.force || c.isDelivered) {
+			t.Errorf("%+v: the folder is gone: %t", c, isGone)
+		}
+	}
+}
+
+func TestQuietHidesALeftOutFolderOnlyIfItHasResults(t *testing.T) {
+	h := newHome(t) // it is quiet
+	h.must(h.fetch(&Results{}, task.StageSpec{Shards: 1, Results: []string{"out/a"}}, madeFiles("out/a")))
+	h.must(os.Mkdir(filepath.Join(h.into, "docs"), 0o777))
+	for folder, isSaid := range map[string]bool{"out": false, "docs": true} {
+		var said strings.Builder
+		h.call.Screen.Stderr = &said
+		h.history().ReportResultFolders(h.call, "left out", []string{"src", folder}, []string{"src"}, h.call.Input.Path)
+		if (said.Len() > 0) != isSaid {
+			t.Errorf("for %s, it says %q", folder, &said)
+		}
 	}
 }
 

@@ -33,7 +33,8 @@ type home struct {
 	into, own string
 	api       *apitest.Fake
 	call      *command.Call
-	content   string // of the next download
+	content   string    // of the next download
+	submitted time.Time // of the job, if an earlier command has submitted it
 }
 
 func newHome(t *testing.T) *home {

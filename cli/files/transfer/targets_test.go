@@ -101,16 +101,28 @@ func TestSentTargetWithoutAReceiptIsAnnouncedAsAnOriginal(t *testing.T) {
 	}
 }
 
-func TestOnlyAStepWritesThroughALinkThatLeavesItsFolder(t *testing.T) {
-	for want, j := range map[string]job{"new": {stepNames: "out"}, "old": {item: "out", force: true}} {
-		h, file := newHome(t), filepath.Join(t.TempDir(), "db")
-		h.must(os.WriteFile(file, []byte("old"), 0o644))
-		systemtest.Symlink(t, file, filepath.Join(h.into, "out"))
-		j.writes, j.isOwn = "new", true
-		h.must(h.run(j))
-		if got, _ := os.ReadFile(file); string(got) != want || h.read("out") != "new" || !slices.Equal(h.kept(), []string{"old"}) {
-			t.Errorf("the linked file has %q, want %q; the result has %q, and %q are kept", got, want, h.read("out"), h.kept())
+func TestTargetThatIsALinkIsRefusedUnlessItLeadsToAFolder(t *testing.T) {
+	for to, isRefused := range map[string]bool{"file": true, "missing": true, "folder": false} {
+		h := newHome(t)
+		h.put("file", "mine")
+		h.must(os.Mkdir(filepath.Join(h.into, "folder"), 0o777))
+		systemtest.Symlink(t, to, filepath.Join(h.into, "out"))
+		spec := &task.Spec{Dir: h.into, Stages: []task.StageSpec{{Name: "main", Shards: 1, Results: []string{"out"}}}}
+		if err := NewBuildStep(spec, h.into, time.Time{}).CheckTargets(h.into); errors.Is(err, task.ErrInvalid) != isRefused {
+			t.Errorf("a link to %s gives the error %v, want one: %t", to, err, isRefused)
 		}
+	}
+}
+
+func TestStepMovesNothingOutOfALinkedFolder(t *testing.T) {
+	h := newHome(t)
+	h.must(os.Mkdir(filepath.Join(h.into, "v1"), 0o777))
+	h.put("v1/notes", "mine")
+	systemtest.Symlink(t, "v1", filepath.Join(h.into, "dist"))
+	st := task.StageSpec{Shards: 1, Results: []string{"dist"}, Files: []task.File{resultOf("dist/notes", "mine").File}}
+	h.must(h.fetch(&Results{Own: true, Step: &BuildStep{spec: &task.Spec{}, targets: st.Results}}, st, madeFiles("dist/index")))
+	if !h.has("v1/notes") {
+		t.Error("v1/notes is gone")
 	}
 }
 

@@ -84,8 +84,9 @@ func dropResultFolders(c *command.Call, req *request.Request, f *jobFile, l *lis
 	if len(l.folders) == 0 && !slices.ContainsFunc(l.patterns, glob.TakesFolders) {
 		return nil
 	}
+	pathOf := func(item string) string { return filepath.Join(baseDir(req, item), item) }
 	isFolder := func(item string) bool {
-		info, err := os.Stat(filepath.Join(baseDir(req, item), item))
+		info, err := os.Stat(pathOf(item))
 		return err == nil && info.IsDir()
 	}
 	st := f.partialStage(l)
@@ -98,7 +99,7 @@ func dropResultFolders(c *command.Call, req *request.Request, f *jobFile, l *lis
 	if len(items) == 0 {
 		return c.Usage("--each got only folders of results.")
 	}
-	c.Report.Note("lanjobs: note: %s", note)
+	transfer.NewHistory(c).ReportResultFolders(c, note, l.Items, items, pathOf)
 	l.Items = items
 	return nil
 }
