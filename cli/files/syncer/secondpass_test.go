@@ -128,3 +128,16 @@ func TestReceiptTellsOfAPassIfTheManifestIsLost(t *testing.T) {
 	w.wantRun(Summary{Done: 1})
 	w.wantFile("a.src", "w(1)")
 }
+
+func TestAnyEarlierResultInPlaceNeedsASecondPass(t *testing.T) {
+	w := processedWorld(t)
+	w.write("a.src", "1")
+	w.wantRun(oneMade)
+	w.wantRun(Summary{Done: 1})
+	w.write("a.src", "w(1)")
+	w.wantRun(oneRefused)
+	w.write("a.src", "1")
+	w.work = "u"
+	w.wantRun(oneMade)
+	w.wantFile("a.src", "u(1)")
+}
