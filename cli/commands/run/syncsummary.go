@@ -70,15 +70,16 @@ func (e *Executor) reportFailures(s *series.Series, p *syncer.Plan) {
 
 // upToDateCaveat returns a sentence on why "up to date" results may differ from those of a fresh run, or "".
 func (e *Executor) upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
+	const wayOut = " If the command or a pipe such as tee writes that file, write it elsewhere, or name fewer files in --files."
 	c := s.Coverage
 	switch {
 	case s.Rows != nil && s.Rows.OtherCopy != nil && sum.Jobs > 0:
 		other := s.Rows.OtherCopy
 		return fmt.Sprintf("Nothing is recorded, because %s does not have the same %s. To send yours, use --files.", other.Machine, formatFileList(other.Files))
 	case len(changed) > 0:
-		return formatFileList(changed) + " changed during this run, so the results may be out of date."
+		return formatFileList(changed) + " changed during this run, so the results may be out of date." + wayOut
 	case sum.IsMixed:
-		return "An input changed during this run, so the results may be out of date."
+		return "An input changed during this run, so the results may be out of date." + wayOut
 	case sum.IsOfEarlierRun:
 		return "That was the job of an earlier run, so repeat this to see later edits, or name the inputs with --files."
 	case c.AlwaysRuns && len(c.Untracked) > 0:

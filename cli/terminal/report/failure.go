@@ -101,7 +101,11 @@ func (r *Reporter) Failures(all []Failure) {
 
 func (f Failure) names() string {
 	shown := f.Items[:min(len(f.Items), itemsShown)]
-	names := strings.Join(shown, ", ")
+	separator := ", "
+	if slices.ContainsFunc(shown, func(item string) bool { return strings.Contains(item, ",") }) { // such as the rows of a CSV file
+		separator = "; "
+	}
+	names := strings.Join(shown, separator)
 	if f.Count > len(shown) {
 		names += fmt.Sprintf(" and %d more", f.Count-len(shown))
 	}

@@ -81,6 +81,13 @@ func TestTheLastLineOfALogGainsNothing(t *testing.T) {
 	}
 }
 
+func TestFailedRowsDoNotRunTogether(t *testing.T) {
+	const want = "1,10; 1,20 and 1 more"
+	if got := (Failure{Items: []string{"1,10", "1,20"}, Count: 3}).names(); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestEachCauseIsToldOnce(t *testing.T) {
 	const grouped = "failed: a, c, d and 4 more (no program go.sh). Details: lanjobs show j1/main/0\nfailed: b (exit 1).\n"
 	for reader, want := range map[string]string{"terminal": grouped, "quiet": grouped, "log": ""} {

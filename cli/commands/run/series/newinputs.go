@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"lanjobs/cli/commands/run/typed"
 	"lanjobs/cli/files/syncer"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
@@ -46,7 +47,9 @@ func (l *InputList) Watch(f *syncer.Folder, reload Reload) (arrived func() []str
 			return nil
 		}
 		now := slices.Concat((&Series{Outline: outline}).sharedNames(), ownNames(survey, s.Files))
-		return slices.DeleteFunc(now, func(name string) bool { return isKnown[name] || outline.Incidental[name] || s.isWrittenByRun(f, name) })
+		return slices.DeleteFunc(now, func(name string) bool {
+			return isKnown[name] || outline.Incidental[name] || typed.IsBytecode(name) || s.isWrittenByRun(f, name)
+		})
 	}
 }
 

@@ -25,12 +25,16 @@ func (r *Rows) addCompared(c *command.Call, req *request.Request, sending jobFil
 	for _, file := range slices.Concat(job.Spec.Files, job.Spec.Stages[0].Files) {
 		isList := filepath.Clean(file.Name) == filepath.Clean(r.List) // a new row must not outdate the others
 		isRecord := strings.Contains("/"+file.Name, "/.lanjobs-")
-		if !isList && !isRecord && !job.Spec.Incidental[file.Name] && !slices.Contains(r.Names, file.Name) {
+		isCache := IsBytecode(file.Name) && !isCovered(file.Name)
+		if !isList && !isRecord && !isCache && !job.Spec.Incidental[file.Name] && !slices.Contains(r.Names, file.Name) {
 			r.Names = append(r.Names, file.Name)
 		}
 	}
 	return nil
 }
+
+// IsBytecode reports whether a file is in a __pycache__ folder, which Python fills whenever it imports a module.
+func IsBytecode(name string) bool { return strings.Contains("/"+name, "/__pycache__/") }
 
 // sendingCompared returns a copy of the job file that sends the files which --here --files only compares. Loading it lists them.
 func (f *jobFile) sendingCompared(req *request.Request) jobFile {
