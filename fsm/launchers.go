@@ -31,6 +31,9 @@ const openItemsLevel = 16
 // startsFollowers reports whether the success of a job starts the schedules that follow it. A follower may delete the sources of a launcher, so a
 // launcher starts none while an item waits, has failed or is in doubt. An idle launcher starts them only if it is the first to find none open.
 func (s *State) startsFollowers(j *Job) bool {
+	if j.Spec.StartsNoFollowers {
+		return false
+	}
 	hasOpen, isCounted := j.hasOpenItems()
 	if !isCounted || s.Nodes.Level() < openItemsLevel {
 		return !j.IsIdleLauncher()

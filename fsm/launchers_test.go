@@ -124,3 +124,14 @@ func TestLauncherWithOpenItemsStartsNoFollower(t *testing.T) {
 		l.wantRuns("cleanup", "settled")
 	}
 }
+
+func TestMarkedJobStartsNoFollower(t *testing.T) {
+	l := withLauncher(t)
+	l.ok(0, after("cleanup", "import", task.OverlapAllow))
+	l.ok(0, edited(anImport("marked", stage("main", 1)), func(s *task.Spec) { s.StartsNoFollowers = true }))
+	l.run("marked")
+	l.wantRuns("cleanup")
+	l.ok(0, anImport("plain", stage("main", 1)))
+	l.run("plain")
+	l.wantRuns("cleanup", "plain")
+}

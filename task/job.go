@@ -38,6 +38,8 @@ type Spec struct {
 
 	// FromRun says that lanjobs run has submitted the job, so a retry that waits fails unless it can write all results.
 	FromRun bool `json:"from_run,omitempty"`
+	// StartsNoFollowers says that the job's success starts no schedule that has its name in "after". A typed --sync sets it.
+	StartsNoFollowers bool `json:"starts_no_followers,omitempty"`
 	// Recipe names the recipe that Source is. It is set only for a job with an idempotency key (package given).
 	Recipe string `json:"recipe,omitempty"`
 

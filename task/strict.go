@@ -15,7 +15,7 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
-	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
+	return s.StartsNoFollowers || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
 		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsFiles || len(st.LiteralFiles) > 0
 	})
 }
@@ -30,6 +30,7 @@ type LenientTerms struct {
 func (s *Spec) Lenient() *Spec {
 	out := *s.withoutEmptyFolders()
 	out.Displaced = nil
+	out.StartsNoFollowers = false
 	out.Stages = Map(out.Stages, func(st StageSpec) StageSpec {
 		st.Strict = false
 		st.KeepsWritten = false

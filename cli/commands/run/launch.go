@@ -97,6 +97,12 @@ func (l *launcher) childSpec(spec *task.Spec) *task.Spec {
 	return &child
 }
 
+// workName returns the name for a job that must not start the followers of name.
+func workName(name string) string {
+	const maxStem = 50
+	return name[:min(len(name), maxStem)] + "-work"
+}
+
 // resume returns the job of an interrupted attempt, or nil. A run keeps the list with which it began, so that no item runs twice.
 func (l *launcher) resume(ctx context.Context, c *command.Call) *apitype.SubmitReply {
 	if l == nil || l.interruptedJob == "" {

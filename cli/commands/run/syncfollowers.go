@@ -2,44 +2,41 @@ package run
 
 import (
 	"context"
-	"slices"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/terminal/report"
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )
 
 // The success of a job starts the schedules that have its name in "after". A job of --sync has only some of the items, and succeeds before its
-// results are delivered. A follower that moves the sources away would take those that are not done. So no such job gets a name that is followed:
-// only the launcher of a schedule starts followers, once all items are up to date.
+// results are delivered. A follower that moves the sources away would take those that are not done. So no such job starts followers:
+// only the launcher of a schedule does, once all items are up to date.
 
-// jobName returns the name for the jobs of this run. If it holds back followers, it says so once.
-func (r *syncRunner) jobName(ctx context.Context) (string, error) {
+// holdBackFollowers marks the next job of this run so that it starts no followers. If there are any, it says so once.
+func (r *syncRunner) holdBackFollowers(ctx context.Context) error {
 	e, name := r.executor, r.series.Outline.Name
 	if e.launcher != nil || e.embedded { // launcher.childSpec renames its jobs, and an embedded node has no schedules
-		return name, nil
+		return nil
+	}
+	r.spec.StartsNoFollowers = true
+	if isFirstJob := r.job == ""; !isFirstJob {
+		return nil
+	}
+	if v := e.call.API.Status(ctx); v != nil && task.LenientWarning(v.Level, v.HeldBackBy) != "" { // the submit drops the mark, and warns
+		return nil
 	}
 	schedules, err := client.Gather(ctx, e.call.API, apitype.ListSchedules)
 	if err != nil {
-		return "", err
+		return err
 	}
-	followers := slices.DeleteFunc(schedules.Items, func(s apitype.ScheduleView) bool { return s.Schedule.After != name })
-	if len(followers) == 0 {
-		return name, nil
-	}
-	if isFirstJob := r.job == ""; isFirstJob {
-		for _, follower := range followers {
-			step := report.Typing(report.RunNow, paste.Command("lanjobs schedule trigger %s", follower.Name))
+	for _, s := range schedules.Items {
+		if s.Schedule.After == name {
+			step := report.Typing(report.RunNow, paste.Command("lanjobs schedule trigger %s", s.Name))
 			e.call.Report.Warn("lanjobs: warning: %s runs after %s, but --sync starts it only on a schedule, when all items are up to date. %s",
-				follower.Name, name, step)
+				s.Name, name, step)
 		}
 	}
-	return workName(name), nil
-}
-
-// workName returns the name for a job that must not start the followers of name.
-func workName(name string) string {
-	const maxStem = 50
-	return name[:min(len(name), maxStem)] + "-work"
+	return nil
 }

@@ -72,6 +72,21 @@ func TestProcFolders(t *testing.T) {
 			lanjobs run -q --name moving --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/} 2> said; echo $?; lanjobs ls | grep -c ^mover
 			$(grep -o 'lanjobs schedule trigger.*' said) --wait > /dev/null; cat gone/a.txt out/a.txt`,
 			"0\n0\na\na\n"},
+		"follower gets the newest job": {`line() { lanjobs run -q --name newest --sync --each in/a.txt --results 'out/{/}' -- cp {} out/{/}; }; line
+			printf '%s\n' 'name: publish' 'schedule: {after: newest}' "run: echo \$LANJOBS_AFTER_JOB_ID > $PWD/id" > publish.yaml; lanjobs submit publish.yaml > /dev/null
+			echo newer > in/a.txt; line; lanjobs schedule trigger publish --wait > /dev/null
+			lanjobs get "$(cat id)" --into byid > /dev/null; lanjobs get newest --into byname > /dev/null; cat byid/out/a.txt byname/out/a.txt`,
+			"newer\nnewer\n"},
+		"bytecode is not compared": {`for i in 1 2; do
+				lanjobs run -q --name bytecode --sync --here --files in -- sh -c 'mkdir -p in/__pycache__; echo >> in/__pycache__/m.pyc'; echo $?
+			done; wc -l < in/__pycache__/m.pyc`,
+			"0\n0\n1\n"},
+		"input that the command writes": {`lanjobs run -q --name writer --sync --here --files in -- sh -c 'echo > in/log' 2>&1 | grep -c 'write it elsewhere'`,
+			"1\n"},
+		"way back to the originals": {`for mark in 1 2; do
+				lanjobs run -q --name back --sync --force --each in/a.txt --results {} -- sh -c "echo $mark >> {}" 2>&1 | grep -c 'oldest dated folder'
+			done; cat .lanjobs-replaced/*/in/a.txt`,
+			"0\n1\na\n"},
 		"schedule with a follower": {`mkdir out; echo half > out/a.txt; set -- --name watched --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/}
 			printf '%s\n' 'name: follower' 'schedule: {after: watched}' "run: touch $PWD/followed" > follower.yaml
 			trigger() { lanjobs schedule trigger watched --wait > /dev/null; echo $?; }

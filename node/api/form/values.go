@@ -179,6 +179,7 @@ func (f *Form) Follow(earlier *task.Spec) {
 	again.Reader = ""
 	again.Home.Waits = false
 	again.FromRun = false
+	again.StartsNoFollowers = false
 	again.Labels = slices.DeleteFunc(slices.Clone(again.Labels), func(kv task.KV) bool { return (&task.Spec{Labels: []task.KV{kv}}).HasReader() })
 	f.earlier, f.job = &again, []byte(origin.Of(earlier).File())
 }

@@ -41,6 +41,9 @@ func (v *View) allFollowers(j *fsm.Job) []task.Follower {
 }
 
 func (v *View) followers(j *fsm.Job, names []string, runs map[string]*fsm.Job) (out []task.Follower) {
+	if j.Spec.StartsNoFollowers {
+		return nil
+	}
 	for _, name := range names {
 		f, run := task.Follower{Schedule: name}, runs[name]
 		if run != nil {
