@@ -164,5 +164,5 @@ func forceAdvice(spec *task.Spec) string {
 	if len(spec.Stages[0].Results) == 0 {
 		return ""
 	}
-	return " and add --force"
+	return " and add --force --keep-replaced 30d"
 }
