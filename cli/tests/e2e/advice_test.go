@@ -240,7 +240,7 @@ func repairedInput(name, flags, items string) string {
 // stamping schedules a line whose result differs each time. addsForce sets an editor that corrects it.
 const (
 	stamping  = `lanjobs run --name stamp --schedule 100d --results stamp -- sh -c 'echo $LANJOBS_JOB_ID > stamp'`
-	addsForce = `printf '#!/bin/sh\nsed -i "s/--results/--force &/" "$1"\n' > editor; chmod +x editor; export VISUAL=$PWD/editor`
+	addsForce = `printf '#!/bin/sh\nsed -i "s/--results/--force --keep-replaced 30d &/" "$1"\n' > editor; chmod +x editor; export VISUAL=$PWD/editor`
 )
 
 // nowhere is a job whose second stage fails without a task, because no machine fits it.

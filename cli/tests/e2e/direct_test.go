@@ -213,11 +213,19 @@ func (c *trialResults) differences() (found []difference) {
 		}
 	}
 	for name := range c.gotFiles {
-		if _, wanted := c.wantFiles[name]; !wanted {
+		if _, wanted := c.wantFiles[name]; !wanted && !c.isAnnouncedOriginal(name) {
 			differs("there is an extra file %q", name)
 		}
 	}
 	return found
+}
+
+// isAnnouncedOriginal reports whether a file is the kept copy of an input that a result has replaced, and lanjobs has named its place.
+func (c *trialResults) isAnnouncedOriginal(name string) bool {
+	inStore, isKept := strings.CutPrefix(name, ".lanjobs-replaced/")
+	_, original, _ := strings.Cut(inStore, "/") // below the day
+	_, wasReplaced := c.wantFiles[original]
+	return isKept && wasReplaced && c.says("the originals are kept in")
 }
 
 var (

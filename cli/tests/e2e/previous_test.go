@@ -137,8 +137,9 @@ func TestProcResultsInPlaceAreNoEdits(t *testing.T) {
 	f.wantCommand("retry mark/main/0 --all --yes --wait --force --second-pass -q", exit.Done)
 	f.wantFile("a.txt", "a\nmark\nmark\n")
 	kept, _ := fs.Glob(os.DirFS(f.Dir), ".lanjobs-replaced/*/a.txt")
-	if len(kept) != 1 {
-		t.Fatalf("the kept files are %q, want one a.txt", kept)
+	if len(kept) != 2 {
+		t.Fatalf("the kept files are %q, want the original and the first result", kept)
 	}
-	f.wantFile(kept[0], "a\nmark\n")
+	f.wantFile(kept[0], "a\n")
+	f.wantFile(kept[1], "a\nmark\n")
 }

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -35,7 +36,8 @@ func TestProcJobLargerThanTheDisk(t *testing.T) {
 
 	// A folder is in the way of this result, so it cannot get its name.
 	id, into = l.Submit(a, fmt.Sprintf(job, "small", 1, 1)), t.TempDir()
-	if err := os.MkdirAll(filepath.Join(into, "0.raw", "sub"), 0o700); err != nil {
+	obstacle := filepath.Join(into, "0.raw")
+	if err := errors.Join(os.Mkdir(obstacle, 0o700), os.WriteFile(filepath.Join(obstacle, "notes"), []byte("mine"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	l.Want(a, 1, "--into results-", "get", id, "--wait", "--force", "--into", into)

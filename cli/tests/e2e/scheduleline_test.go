@@ -94,7 +94,7 @@ func TestProcScheduledCommandNeedsNoSlot(t *testing.T) {
 	} {
 		l.Want(l.n, 2, why, strings.Fields("run --schedule "+line)...)
 	}
-	l.Want(l.n, 0, "--schedule WHEN", "run", "--detach", "--set", "schedule.every=24h", "--", "true")
+	l.Want(l.n, 0, "--schedule WHEN", "run", "--detach", "--anywhere", "--set", "schedule.every=24h", "--", "true")
 }
 
 func TestProcScheduledListIsReadAnew(t *testing.T) {
