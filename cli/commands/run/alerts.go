@@ -31,6 +31,7 @@ func (e *Executor) showUrgentAlerts(ctx context.Context) {
 	}
 }
 
+// reportAlerts reports the first of the alerts and the number of the others, as a standing condition. urgent must not be empty.
 func reportAlerts(c *command.Call, urgent []task.Alert) {
 	step := report.Typing(report.ReadAlerts, paste.Command("lanjobs alerts"))
 	text := fmt.Sprintf("lanjobs: alert: %s%s. %s", urgent[0].Text, screen.Optional(" (and %d more)", len(urgent)-1), step)

@@ -18,6 +18,7 @@ func (e *Executor) watchMissingFiles(spec *task.Spec) *await.LackWatch {
 	return w
 }
 
+// reportMissingFiles prints each finding about a file that tasks could not find, with a corrected command if one is known.
 func (e *Executor) reportMissingFiles(findings []guess.Finding) {
 	for _, found := range findings {
 		found = cmdline.WithCorrectedLine(e.call, e.request, found)

@@ -19,7 +19,8 @@ import (
 const maxDuplicateCandidates = 3
 
 // duplicateToFollow looks for an unfinished job that is identical to spec, as after Ctrl-C, arrow up and Enter. It returns that job if the
-// user chooses to follow it, and otherwise nil. In a script or with --yes it only prints a note, because both jobs may be wanted.
+// user chooses to follow it, and otherwise nil. In a script or with --yes it only prints a note, because both jobs may be wanted. If a job
+// has only some of the items, it also prints only a note. A spec with an idempotency key is not checked.
 func duplicateToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *apitype.SubmitReply {
 	if spec.IdempotencyKey != "" {
 		return nil
@@ -38,7 +39,7 @@ func duplicateToFollow(ctx context.Context, c *command.Call, spec *task.Spec) *a
 			shared = all
 			return true
 		}
-		shared = countSharedItems(ctx, c, &j, spec)
+		shared = countDuplicatedItems(ctx, c, &j, spec)
 		return shared > 0
 	})
 	if i < 0 {
@@ -76,15 +77,17 @@ func mayHaveSameSize(j *apitype.JobView, spec *task.Spec) bool {
 	return true
 }
 
-// hasSameWork reports whether j has the same work hash as spec. It also tries the lenient defaults, because j may predate an upgrade.
+// hasSameWork asks the node whether j has the same work hash as spec, and returns false if that fails. It also tries the lenient defaults,
+// because j may predate an upgrade.
 func hasSameWork(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) bool {
 	sum, err := c.API.Read(ctx, apitype.GetJobSum.At(j.ID))
 	return err == nil && (sum.Work == spec.WorkSum() || sum.Work == spec.Lenient().WorkSum())
 }
 
-// countSharedItems counts the items of spec for which j makes the same results. The same command gets a different list when files arrive,
-// or with --skip-existing when results do.
-func countSharedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) (n int) {
+// countDuplicatedItems counts the items of spec that j also processes, with the same work and files. This finds a duplicate whose list
+// differs because files or results have arrived since. It fetches j's spec, and returns 0 if that fails or either job has several stages or
+// no results.
+func countDuplicatedItems(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) (n int) {
 	if len(spec.Stages) != 1 || len(j.Stages) != 1 || !spec.HasResults() || !j.HasResults {
 		return 0
 	}

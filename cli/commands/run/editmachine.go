@@ -14,7 +14,7 @@ import (
 // This file refuses --on in an edit of a launcher whose machine has left the cluster. --on places only the work, not the launcher, so the
 // edit would seem to move a schedule that still could not run.
 
-// findMachine looks up a machine by name. It prefers a current member to a former member of the same name.
+// findMachine looks up a machine by name, and prefers a current member to a former one. For an unknown machine, only Name is set.
 func findMachine(name string, nodes []apitype.NodeView) (machine apitype.NodeView, isMember bool) {
 	machine.Name = name
 	for _, n := range nodes {
@@ -32,6 +32,7 @@ func findMachine(name string, nodes []apitype.NodeView) (machine apitype.NodeVie
 // isStranded reports whether the schedule reads the folder of a machine that has left. A machine that is only offline may return.
 func (s *StoredCommandLine) isStranded() bool { return s.machineHasLeft && s.stored.IsLauncher() }
 
+// errCannotMove returns the error for an edit that tries to move a stranded schedule to another machine.
 func (s *StoredCommandLine) errCannotMove() error {
 	return s.errMustRetype(s.stored.Name + " reads a folder of " + s.machine.Name + ", which has left the cluster. An edit cannot move it, so nothing was changed.")
 }

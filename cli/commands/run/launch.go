@@ -63,6 +63,8 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 	return err
 }
 
+// newLauncher returns the launcher for the task t. It reads the task's key-value store to learn whether an earlier attempt was interrupted
+// or has failed.
 func newLauncher(ctx context.Context, t *taskclient.Client) (*launcher, error) {
 	info, err := t.Info(ctx)
 	if err != nil {
@@ -83,7 +85,8 @@ func newLauncher(ctx context.Context, t *taskclient.Client) (*launcher, error) {
 	return l, nil
 }
 
-// childSpec returns a copy of spec that is marked as the launcher's child job. A nil launcher returns spec itself.
+// childSpec returns a copy of spec that is marked as the launcher's child job. The copy has no idempotency key, and is renamed if it has
+// the schedule's name. A nil launcher returns spec itself.
 func (l *launcher) childSpec(spec *task.Spec) *task.Spec {
 	if l == nil {
 		return spec
@@ -103,7 +106,8 @@ func workName(name string) string {
 	return name[:min(len(name), maxStem)] + "-work"
 }
 
-// resume returns the job of an interrupted attempt, or nil. A run keeps the list with which it began, so that no item runs twice.
+// resume returns the job that an interrupted attempt submitted, for the caller to follow instead of submitting another, so that no item
+// runs twice. It prints a note then. It returns nil if there is no such job, or if the job was cancelled or cannot be read.
 func (l *launcher) resume(ctx context.Context, c *command.Call) *apitype.SubmitReply {
 	if l == nil || l.interruptedJob == "" {
 		return nil
@@ -125,8 +129,8 @@ func (l *launcher) shouldRetryFailed(ctx context.Context, c *command.Call) bool 
 	return err == nil && slices.ContainsFunc(s.Runs, func(r apitype.RunView) bool { return r.ID == l.parent.Job && r.Manual })
 }
 
-// explicitName returns the --name that the user gave a scheduled command, or "". The flag names the schedule, so it is not among the
-// launcher's arguments.
+// explicitName returns the --name that the user gave a scheduled typed command. It returns "" for a generated name, a job file, or a nil
+// launcher. The flag names the schedule, so it is not among the launcher's arguments.
 func (l *launcher) explicitName(r *request.Request) string {
 	if l == nil || !r.IsCommand() || r.IsGeneratedName(l.schedule) {
 		return ""
@@ -134,7 +138,8 @@ func (l *launcher) explicitName(r *request.Request) string {
 	return l.schedule
 }
 
-// storePlanCounts stores the item counts of a --sync plan before the work starts, for schedule show.
+// storePlanCounts stores the item counts of a --sync plan for schedule show, if any work is about to start. It also keeps p in l.plan, for
+// storeFinalCounts.
 func (l *launcher) storePlanCounts(ctx context.Context, f *syncer.Folder, p *syncer.Plan) {
 	if l == nil {
 		return
@@ -147,8 +152,9 @@ func (l *launcher) storePlanCounts(ctx context.Context, f *syncer.Folder, p *syn
 	}
 }
 
-// storeFinalCounts stores the item counts after a --sync run. The run must fail if they cannot be stored: alerts about failed and doubtful
-// items read the counts of the last successful run, and the ledger starts no "after" job while they show open items.
+// storeFinalCounts stores the item counts and the postponed files after a --sync run. The run must fail if the counts cannot be stored:
+// alerts about failed and doubtful items read those of the last successful run, and the ledger starts no "after" job while they show open
+// items.
 func (l *launcher) storeFinalCounts(ctx context.Context, sum syncer.Summary) error {
 	if l == nil {
 		return nil

@@ -60,7 +60,7 @@ func (e *Executor) suggestMissingDashes(f *loader.File, err error) error {
 }
 
 // confirmColonList warns if a command contains a ::: list, shows the command that was probably meant, and asks whether to run it as typed.
-// It returns an error if the user declines.
+// It returns an error if the user declines. If nobody answers, the command runs.
 func confirmColonList(ctx context.Context, c *command.Call, req *request.Request) error {
 	if !cmdline.HasColons(req.Command) {
 		return nil

@@ -28,7 +28,8 @@ const maxEmbeddedNodes = 64
 // embeddedReadyTimeout is how long a node in this process may take to become ready.
 const embeddedReadyTimeout = 15 * time.Second
 
-// withNode connects c.API to a node and calls work. With --local, or if no node is running, it starts an embedded node in this process.
+// withNode connects c.API to a node and calls work. With --local, or if no node is running, it starts an embedded node in this process. It
+// does not fall back to one for a named cluster or a scheduled run, but returns the error.
 func (e *Executor) withNode(ctx context.Context, work func(context.Context) error) error {
 	c := e.call
 	if catch := c.Host.CatchBrokenPipes; catch != nil { // so that this command can stop its job, or say that it keeps running
@@ -56,7 +57,8 @@ func (e *Executor) withNode(ctx context.Context, work func(context.Context) erro
 	return e.runEmbedded(ctx, work)
 }
 
-// runEmbedded calls work with a node in this process, which is its own cluster and opens no port.
+// runEmbedded calls work with a node in this process, which is its own cluster and opens no port. It points c.API at that node, sets
+// e.embedded, and first cancels the jobs that a killed run has left. The node stops when work returns.
 func (e *Executor) runEmbedded(ctx context.Context, work func(context.Context) error) error {
 	c := e.call
 	dir, unlock, err := lockEmbeddedDir(c)

@@ -81,8 +81,8 @@ func noteSetScheduleLimits(c *command.Call, spec *task.Spec) {
 	}
 }
 
-// printFailedSetups prints the output of the setup scripts that made a job fail. Only -k and -o csv need this, because they hide the
-// output of discarded attempts.
+// printFailedSetups prints the output of the setup scripts that made a job fail. It does so only if hidesAttempts holds, as with -k or -o
+// csv. Otherwise the user has already seen that output.
 func (e *Executor) printFailedSetups(ctx context.Context, spec *task.Spec, job *apitype.JobView) {
 	if !e.hidesAttempts() || !spec.HasSetup() || job.State != task.JobFailed {
 		return

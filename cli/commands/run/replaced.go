@@ -31,8 +31,8 @@ func (e *Executor) warnOfBadKeepTime() {
 // ErrKeepsAll means that each run of a stored schedule keeps the results that it replaces, and that none of them expires.
 var ErrKeepsAll = errors.New("each run keeps the results that it replaces in " + replaced.DirName + ", and none of them expires")
 
-// checkKeepTime requires --keep-replaced for a new schedule with --force, which would otherwise fill the disk. For a stored schedule it
-// returns ErrKeepsAll. With --sync it only prints a note, because results are then replaced only after a change.
+// checkKeepTime requires --keep-replaced for a new schedule with --force, which would otherwise fill the disk. For a stored schedule
+// without it, it returns ErrKeepsAll. With --sync it prints at most a note, because results are then replaced only after a change.
 func (e *Executor) checkKeepTime(ctx context.Context) error {
 	r := e.request
 	switch {
@@ -49,8 +49,8 @@ func (e *Executor) checkKeepTime(ctx context.Context) error {
 	return nil
 }
 
-// checkReplaced warns if the replaced files of a --sync run take much space, and stores their size for its schedule. It mirrors
-// transfer.Results.CheckReplaced.
+// checkReplaced warns if a --sync run has made results and the replaced files take much space. In a scheduled run, it also stores their
+// size. It mirrors transfer.Results.CheckReplaced.
 func (e *Executor) checkReplaced(ctx context.Context, f *syncer.Folder, sum syncer.Summary) {
 	kept := replaced.Folder{Dir: f.Dir}.Weigh(sum.Replaced)
 	if sum.Made > 0 {
@@ -67,7 +67,7 @@ func (e *Executor) measureAndStoreReplaced(ctx context.Context) {
 	}
 }
 
-// storeReplaced stores the count and size of the schedule's replaced files, for schedule show and the alert.
+// storeReplaced stores the count and size of the schedule's replaced files, if there are any, for schedule show and the alert.
 func (l *launcher) storeReplaced(ctx context.Context, kept task.ReplacedFiles) {
 	if l != nil && kept.Files > 0 {
 		_ = l.storeJSON(ctx, task.ReplacedKey, kept) // the next run stores it again

@@ -34,8 +34,8 @@ func noteExpandedDate(c *command.Call, r, earlier *request.Request) {
 	}
 }
 
-// noteConflictingSchedules names the other schedules that write the same results as spec with a different command, and reports whether
-// there are any. Paused schedules count, because nothing warns when they are resumed.
+// noteConflictingSchedules prints a note for each other schedule that writes the same results as spec with a different command, and reports
+// whether there are any. Paused schedules count, because nothing warns when they are resumed.
 func noteConflictingSchedules(ctx context.Context, c *command.Call, spec *task.Spec) (found bool) {
 	if !spec.IsLauncher() {
 		return false
@@ -62,8 +62,8 @@ func noteConflictingSchedules(ctx context.Context, c *command.Call, spec *task.S
 	return found
 }
 
-// noteDuplicateSchedule names an existing schedule that has the same command as the new schedule. A user who retypes a command with
-// another time or argument probably meant to change the schedule, not to add a second.
+// noteDuplicateSchedule prints a note if a schedule of another name has the same command as the new one, or nearly so. A user who retypes a
+// command with another time or argument probably meant to change the schedule, not to add a second.
 func (s *scheduleBuilder) noteDuplicateSchedule(ctx context.Context, name string) {
 	c := s.call
 	all, err := client.Gather(ctx, c.API, apitype.ListSchedules)

@@ -27,6 +27,7 @@ func (e *Executor) buildSpec(ctx context.Context) (*task.Spec, error) {
 	return e.loadSingleJob(ctx, given)
 }
 
+// commandSpec is buildSpec for a typed command. It also sets e.unanswered, e.inputOrder and e.usesOtherFolders.
 func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	c := e.call
 	job, err := e.typedJob(ctx)
@@ -48,6 +49,7 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	return job.Spec, err
 }
 
+// typedJob calls typed.NewJob, which may block on a list or a probe. Ctrl-C abandons that call unless it has something to clean up.
 func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
 	load := func() (*typed.Job, error) {
 		return typed.NewJob(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
@@ -59,7 +61,7 @@ func (e *Executor) typedJob(ctx context.Context) (*typed.Job, error) {
 	return command.Interruptible(ctx, load)
 }
 
-// readOperands reads the request's job file and the values for its parameters.
+// readOperands reads the request's job file and the values for its parameters. It rejects the flags that a job file cannot take.
 func (e *Executor) readOperands(ctx context.Context) (*loader.Operands, error) {
 	given, err := e.loader.ReadOperands(ctx, e.request.Operands, false)
 	if err != nil {
@@ -68,7 +70,8 @@ func (e *Executor) readOperands(ctx context.Context) (*loader.Operands, error) {
 	return given, e.request.CheckJobFileFlags()
 }
 
-// loadSingleJob loads a job file that must contain exactly one job, and drops that job's schedule.
+// loadSingleJob loads a job file that must contain exactly one job. If that job has a schedule, it drops the schedule with a note, or fails
+// if --schedule was given too.
 func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*task.Spec, error) {
 	c := e.call
 	specs, _, err := e.loader.LoadAll(ctx, given)

@@ -21,7 +21,8 @@ import (
 // embeddedGrace is how long a cancelled job may take to end. It is longer than any sensible stop_grace; a second Ctrl-C ends the wait.
 const embeddedGrace = 5 * time.Minute
 
-// stopJob cancels a job and waits for its end.
+// stopJob cancels a job of an embedded node, and waits for its end even if ctx is done: up to embeddedGrace, or until a second Ctrl-C.
+// After the terminal has hung up, a cleanup stage is not interrupted and has no time limit.
 func stopJob(ctx context.Context, c *command.Call, id task.JobID) {
 	reason := "its output could not be written"
 	if ctx.Err() != nil {

@@ -14,7 +14,8 @@ import (
 // results are delivered. A follower that moves the sources away would take those that are not done. So no such job starts followers:
 // only the launcher of a schedule does, once all items are up to date.
 
-// holdBackFollowers marks the next job of this run so that it starts no followers. If there are any, it says so once.
+// holdBackFollowers marks r.spec so that its job starts no followers, and warns of each follower before the first job. It does nothing in a
+// scheduled run or on an embedded node.
 func (r *syncRunner) holdBackFollowers(ctx context.Context) error {
 	e, name := r.executor, r.series.Outline.Name
 	if e.launcher != nil || e.embedded { // launcher.childSpec renames its jobs, and an embedded node has no schedules

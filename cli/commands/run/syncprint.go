@@ -31,8 +31,8 @@ type rowPrinter struct {
 	wasStreamed bool // a single command has run, and its output was already printed live
 }
 
-// printsAllRows reports whether the cached output of up-to-date rows is printed too. A single command always prints it, or a second run
-// would empty the file that stdout is redirected to.
+// printsAllRows reports whether the cached output of up-to-date rows is printed too, as with -k or -o. A single command prints it unless it
+// is scheduled, or a second run would empty the file that stdout is redirected to.
 func (e *Executor) printsAllRows(s *series.Series) bool {
 	isSingleCommand := s.IsSingle() && e.launcher == nil
 	return s.Rows != nil && (e.hidesAttempts() || isSingleCommand)
@@ -76,7 +76,7 @@ func (p *rowPrinter) IsFailure(facts []byte) bool { return follow.IsFailure(fact
 // Flush implements syncer.Printer.
 func (p *rowPrinter) Flush() error { return p.out.Flush() }
 
-// Print implements syncer.Printer.
+// Print implements syncer.Printer. With -o csv it only adds the row to the table, which finish prints.
 func (p *rowPrinter) Print(row syncer.Outcome) error {
 	p.rowsPrinted++
 	o := p.executor.request.Output
@@ -106,6 +106,7 @@ func (p *rowPrinter) Print(row syncer.Outcome) error {
 	return follow.WriteRecord(p.out, ended.Record, p.series.Rows.Columns, stdout, stderr)
 }
 
+// printText replays a row's cached stdout and stderr, unless it has none or they were already printed live.
 func (p *rowPrinter) printText(a *syncer.RowOutput) error {
 	if a == nil || p.wasStreamed {
 		return nil
@@ -125,6 +126,7 @@ func (p *rowPrinter) copy(to io.Writer, isTerminal bool, from io.Reader) error {
 	return err
 }
 
+// tableRow builds a row of the -o csv table. Its last line of output comes from stdout, or preferably from stderr after a failure.
 func (p *rowPrinter) tableRow(ended *follow.Ended, row syncer.Outcome) itemtable.Row {
 	shard := fmt.Sprintf("%s/%d", ended.Stage, ended.Shard)
 	r := itemtable.Row{Cells: []string{ended.Item}, State: ended.State, Machine: ended.NodeName, Shard: shard, Outputs: ended.Outputs}
@@ -173,9 +175,11 @@ func (p *rowPrinter) finish() (incomplete, err error) {
 	return incomplete, cmp.Or(err, p.out.Flush())
 }
 
+// wasInterrupted reports whether some rows never reached Print, so that the output is incomplete.
 func (p *rowPrinter) wasInterrupted() bool { return p.rowsPrinted < len(p.series.Files) }
 
-// tableSum returns the checksum of all that was printed with -o, or "".
+// tableSum returns the checksum of all that was printed with -o, as a table or as records. It returns "" without -o, or if the run was
+// interrupted.
 func (p *rowPrinter) tableSum() task.Sum {
 	if p == nil || p.sum == nil || p.wasInterrupted() {
 		return ""

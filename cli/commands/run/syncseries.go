@@ -32,7 +32,8 @@ func (e *Executor) usesSync(ctx context.Context) bool {
 	return err == nil && given.LibraryDir(e.call) != ""
 }
 
-// readSeries lists and validates the items of a request in sync mode. The Reload is nil for a folder of videos.
+// readSeries lists and validates the items of a request in sync mode, and drops the folders that hold the results of other items. The
+// Reload is nil for a folder of videos.
 func (e *Executor) readSeries(ctx context.Context) (*series.Series, series.Reload, error) {
 	if _, err := e.request.KeepFor(); err != nil {
 		return nil, nil, err
@@ -66,7 +67,7 @@ func (e *Executor) readSeries(ctx context.Context) (*series.Series, series.Reloa
 	return s, reload, s.Check(e.call)
 }
 
-// commandSeries returns the series of a typed command.
+// commandSeries returns the series of a typed command, and sets e.inputOrder.
 func (e *Executor) commandSeries(ctx context.Context) (*series.Series, series.Reload, error) {
 	job, err := typed.NewOutline(ctx, e.call, e.request, e.loader.Options(ctx, e.request.Dir))
 	if err != nil {
@@ -91,6 +92,7 @@ func (e *Executor) seriesRows(typedRows *typed.Rows) *series.Rows {
 	return rows
 }
 
+// streams identifies the files that stdout and stderr are redirected to, so that --sync can recognize them among the inputs.
 func (e *Executor) streams() series.Streams {
 	c := e.call
 	return series.Streams{Stdout: statStream(c.Screen.Stdout), Stderr: statStream(c.Screen.Stderr)}

@@ -49,7 +49,7 @@ func (e *Executor) printSyncSummary(s *series.Series, p *syncer.Plan, sum syncSu
 	} else {
 		outcome.Text = fmt.Sprintf("lanjobs: %s up to date%s%s%s%s", wording.Count(sum.Done, itemNoun(s)), screen.Optional(" (%d made now)", sum.Made),
 			screen.Optional(", %d in doubt", sum.Doubtful), screen.Optional(", %d waiting", sum.Waiting), screen.Optional(", %d failed", sum.Failed))
-		outcome.End += screen.Optional(" %s", e.upToDateCaveat(s, sum.Summary, changed))
+		outcome.End += screen.Optional(" %s", e.syncCaveat(s, sum.Summary, changed))
 	}
 	r.CountsDelivered()
 	r.Outcome(outcome)
@@ -68,8 +68,9 @@ func (e *Executor) reportFailures(s *series.Series, p *syncer.Plan) {
 	}))
 }
 
-// upToDateCaveat returns a sentence on why "up to date" results may differ from those of a fresh run, or "".
-func (e *Executor) upToDateCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
+// syncCaveat returns a sentence for the sync summary, or "": why the results may be stale, were not recorded, or are made again on every
+// run. changed lists the inputs that changed during this run.
+func (e *Executor) syncCaveat(s *series.Series, sum syncer.Summary, changed []string) string {
 	const wayOut = " If the command or a pipe such as tee writes that file, write it elsewhere, or name fewer files in --files."
 	c := s.Coverage
 	switch {

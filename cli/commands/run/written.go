@@ -51,7 +51,8 @@ func warnOfWritten(c *command.Call, where string) {
 	c.Report.Warn("lanjobs: warning: %s\n%sWith --anywhere, a task works in a private folder. To get its files into this one, add --results GLOB.", where, exit.Indent)
 }
 
-// rescueWritten copies a job's written files to rescueDir, and prints where they are.
+// rescueWritten copies a job's written files to rescueDir, and passes sayWhere a sentence on where they are. It first deletes the expired
+// copies of other jobs. A failure is only a warning.
 func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView, sayWhere func(*command.Call, string)) {
 	if j.Written == nil || j.Written.Files == 0 {
 		await.SayWritten(c, j)
@@ -72,7 +73,8 @@ func rescueWritten(ctx context.Context, c *command.Call, j *apitype.JobView, say
 	await.SayNotKept(c, j)
 }
 
-// expireRescued deletes the old copies of written files. A nightly command would otherwise fill the disk with its scratch files.
+// expireRescued deletes the copies of written files that are older than rescuedDays. A nightly command would otherwise fill the disk with
+// its scratch files.
 func expireRescued(dir string, now time.Time) {
 	jobs, _ := os.ReadDir(dir) // what stays now goes the next time
 	for _, job := range jobs {

@@ -39,8 +39,8 @@ func requiresResultAtItemPath(req *request.Request) bool {
 	return jobfile.FindAbsoluteResult(f.partialStage(sample), required, sample.Items) != nil
 }
 
-// makeItemsRelative returns req with relative --each values, if needsRelativeItems holds and all values are below the current folder.
-// Otherwise it returns req unchanged.
+// makeItemsRelative returns a copy of req with relative --each values, if needsRelativeItems holds and all values are below the current
+// folder. The files are then sent, so it prints a note. Otherwise it returns req unchanged.
 func makeItemsRelative(c *command.Call, req *request.Request) *request.Request {
 	if !slices.ContainsFunc(req.List.Sources, filepath.IsAbs) || !needsRelativeItems(req) {
 		return req

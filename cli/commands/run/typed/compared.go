@@ -11,7 +11,8 @@ import (
 )
 
 // addCompared adds the files of --sync --here --files to r.Names, so that they are checked for changes without being sent. To get exactly
-// the files that --files would send, it loads a job that does send them. That also fills load.Survey with each row's files.
+// the files that --files would send, it loads sending, a job that does send them (sendingCompared). That also fills load.Survey with each
+// row's files, and prints which files are left out.
 func (r *Rows) addCompared(c *command.Call, req *request.Request, sending jobFile, load jobfile.Options) error {
 	job, err := loadFile(c, &sending, load)
 	if err != nil {

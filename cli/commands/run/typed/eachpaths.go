@@ -12,8 +12,8 @@ import (
 	"lanjobs/task/text/paste"
 )
 
-// rejectUNCPatterns rejects an --each value that is a Windows UNC path (\\host\share\…). It ignores a folder that findFiles will skip
-// anyway.
+// rejectUNCPatterns rejects an --each value that is a UNC path (\\host\share\…), on Windows only. It ignores a folder that findFiles will
+// skip anyway.
 func rejectUNCPatterns(c *command.Call, req *request.Request) error {
 	for _, word := range req.List.Sources {
 		share, rest := splitUNC(word)
@@ -45,6 +45,7 @@ func splitUNC(pattern string) (share, rest string) {
 	return `\\` + host + `\` + name, rest
 }
 
+// errUNCPattern returns the usage error for an --each value that splitUNC has split. It suggests --workdir where that would work.
 func errUNCPattern(c *command.Call, req *request.Request, share, rest string) error {
 	what := "a pattern of --each cannot begin with a share. It must start in the folder in which the command runs."
 	if !req.InCurrentFolder() || req.Place.Here || len(req.List.Sources) > 1 {

@@ -46,14 +46,14 @@ type itemMatch struct {
 // dirEntry is a name in a folder. key is its NFD form, which is the same for all Unicode normalizations of the name.
 type dirEntry struct{ key, name string }
 
-// NewFinder returns a Finder for patterns from ResultsOfItem. items is the whole list, and pathOf returns the path of an item that is a
-// file.
+// NewFinder returns a Finder that looks in dir for patterns from ResultsOfItem. items is the whole list, and pathOf returns the path of an
+// item that is a file.
 func NewFinder(dir string, st *task.StageSpec, patterns, items []string, pathOf func(item string) string) *Finder {
 	return &Finder{dir: dir, stage: st, patterns: patterns, items: items, pathOf: pathOf, dirCache: map[string][]dirEntry{}, outranked: map[string]bool{}}
 }
 
 // Find returns the files that each pattern matches for item, and the wildcard-free results that are missing. A result that is a folder
-// yields the files in it.
+// yields the files in it. A file that matches another item better is left out, and item is then marked in f.outranked.
 func (f *Finder) Find(item string) (found [][]string, missing []string) {
 	for _, pattern := range f.patterns {
 		var names []string
@@ -108,8 +108,8 @@ func (f *Finder) folderAt(pattern string) string {
 	return name
 }
 
-// withoutResultsOfOthers drops the names that match another item better. With {.}-*, scan-2-1.png belongs to scan-2.pdf, although it also
-// matches the pattern of scan.pdf. filled is pattern with item filled in.
+// withoutResultsOfOthers drops the names that match another item better, unless HasMade says that item made them. With {.}-*, scan-2-1.png
+// belongs to scan-2.pdf, although it also matches the pattern of scan.pdf. filled is pattern with item filled in.
 func (f *Finder) withoutResultsOfOthers(names []string, filled, pattern, item string) []string {
 	score := matchScore(filled, pattern)
 	if score == exactScore {
@@ -128,7 +128,7 @@ func (f *Finder) withoutResultsOfOthers(names []string, filled, pattern, item st
 const exactScore = math.MaxInt
 
 // matchScore returns how many characters the item contributes to filled, which is pattern with that item filled in. The higher the score,
-// the more specific the match.
+// the more specific the match. A pattern without wildcards gets exactScore.
 func matchScore(filled, pattern string) int {
 	if _, whole := literalPrefix(filled); whole {
 		return exactScore
@@ -221,7 +221,8 @@ func (f *Finder) exactlySpelledResults() map[string]bool {
 	return f.exactSpellingCache
 }
 
-// matchingFiles returns the regular files that pattern matches. Unreadable files count as missing.
+// matchingFiles returns the regular files that pattern matches, relative to f.dir. A pattern that names a folder yields the files in it.
+// Unreadable files count as missing.
 func (f *Finder) matchingFiles(pattern string) (names []string) {
 	start, whole := literalPrefix(pattern)
 	dir, prefix := path.Split(start)

@@ -132,6 +132,8 @@ func newJobFile(req *request.Request, l *list, env *environment) (*jobFile, []st
 // a pipe.
 const maxPatterns = 100
 
+// shardsOf returns the shards key of the job file. A list of files that has no patterns, or more than maxPatterns, is written as "-": the
+// loader gets the items through Options.List.
 func shardsOf(req *request.Request, l *list) shards {
 	s := shards{Count: req.List.Count, Size: req.List.Size, Colsep: req.List.Table.Separator}
 	tooManyPatterns := len(l.patterns) > maxPatterns && len(l.Items) > 0
@@ -151,7 +153,8 @@ func shardsOf(req *request.Request, l *list) shards {
 	return s
 }
 
-// translatePlaceholders sets the command, results and reports, with their placeholders replaced by variables.
+// translatePlaceholders sets the command, results and reports, with their placeholders replaced by variables. It also sets f.warnings and
+// f.namesHeading. The command is translated only if there is a list.
 func (f *jobFile) translatePlaceholders(req *request.Request, l *list) (notes []string, err error) {
 	tr := &translator{list: l}
 	f.Command = req.Command
@@ -189,9 +192,10 @@ func translatePatterns(req *request.Request, tr *translator, flag string, patter
 	return filled, nil
 }
 
+// usesItem reports whether text refers to an item variable, such as ${LANJOBS_ITEM}.
 func usesItem(text string) bool { return slices.ContainsFunc(task.VarsIn(text), task.IsItemVar) }
 
-// json returns the job file as one line of JSON.
+// json returns the job file as one line of JSON, escaped so that it is valid YAML too.
 func (f *jobFile) json() ([]byte, error) {
 	text, err := json.Marshal(f)
 	return notInYAML().ReplaceAllFunc(text, func(char []byte) []byte { return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0]) }), err
@@ -200,7 +204,7 @@ func (f *jobFile) json() ([]byte, error) {
 // notInYAML matches the characters that JSON leaves as they are, and that a YAML reader refuses or takes for a line break.
 var notInYAML = lazy.Regexp(`[\x7f-\x9f\x{feff}\x{fffe}\x{ffff}]`)
 
-// yaml returns the job file as a person would write it.
+// yaml returns the job file as block-style YAML, as a person would write it. loadFile loads this text like any other job file.
 func (f *jobFile) yaml() ([]byte, error) {
 	var root yaml.Node
 	text, err := f.json()

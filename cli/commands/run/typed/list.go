@@ -50,7 +50,8 @@ func (l *list) cells(item string) []string {
 	return []string{item}
 }
 
-// forLoader returns the value of jobfile.Options.List.
+// forLoader returns the value of jobfile.Options.List, which makes the loader use these items instead of listing them again. It is nil if
+// there are no items.
 func (l *list) forLoader() *itemlist.List {
 	if len(l.Items) == 0 {
 		return nil
@@ -58,7 +59,8 @@ func (l *list) forLoader() *itemlist.List {
 	return &l.List
 }
 
-// readList reads the request's items from its patterns, its list file or stdin.
+// readList reads the request's items from its patterns, its list file or stdin. Without a list, it returns the zero list. If the list file
+// of a schedule is empty, it returns loader.ErrNothingLeft.
 func readList(ctx context.Context, c *command.Call, req *request.Request, load jobfile.Options) (*list, error) {
 	switch {
 	case !req.List.Repeat.HasList():
@@ -108,7 +110,7 @@ func readList(ctx context.Context, c *command.Call, req *request.Request, load j
 	return l, nil
 }
 
-// readItems opens the request's list file or stdin, and parses it.
+// readItems opens the request's list file or stdin, and parses it. Except in a table, it drops the items in .lanjobs-replaced.
 func readItems(ctx context.Context, in *command.Input, req *request.Request) (*itemlist.List, error) {
 	read, err := command.Parse(ctx, in, req.List.Sources[0], func(r io.Reader) (*itemlist.List, error) { return parseList(r, req) })
 	if err != nil || req.List.Repeat == request.EachRow {
@@ -117,7 +119,8 @@ func readItems(ctx context.Context, in *command.Input, req *request.Request) (*i
 	return read, leaveOutKeptFiles(in, read)
 }
 
-// leaveOutKeptFiles drops the items that name a file in .lanjobs-replaced. A list from find has them, although nobody means them.
+// leaveOutKeptFiles drops the items that name an existing file in .lanjobs-replaced, and adds a note to l. A list from find has them,
+// although nobody means them. It fails if that leaves no item.
 func leaveOutKeptFiles(in *command.Input, l *itemlist.List) error {
 	const advice = "To work on such a file, move it out of that folder."
 	listed := len(l.Items)
@@ -154,7 +157,8 @@ func (l *list) usageError(what, advice string) error {
 	return &exit.Error{Code: exit.BadUsage, Detail: l.name + ": " + what + ". Nothing was submitted.", Hint: advice}
 }
 
-// findFiles returns the files of --each GLOB. Package jobfile finds them, so that a pattern means the same as in a job file.
+// findFiles returns the files of --each GLOB. Package jobfile finds them, so that a pattern means the same as in a job file. A value that
+// is an existing name is usually taken literally. Among several values, folders without a trailing / are left out with a note.
 func findFiles(c *command.Call, req *request.Request, load jobfile.Options) (*list, error) {
 	l := &list{name: "--each"}
 	var folders []string
@@ -207,6 +211,7 @@ func baseDir(req *request.Request, name string) string {
 	return req.Dir
 }
 
+// matchesAFile reports whether pattern, read as a glob and not as a literal name, matches at least one file.
 func matchesAFile(req *request.Request, pattern string) bool {
 	root := baseDir(req, pattern)
 	if root == "" {
@@ -216,7 +221,8 @@ func matchesAFile(req *request.Request, pattern string) bool {
 	return len(found) > 0
 }
 
-// normalizeFileItems validates the paths read by --each -, and cleans, deduplicates and sorts them like the matches of a pattern.
+// normalizeFileItems validates the paths read by --each -, drops repeats with a note, and records the folders in l.folders. Paths that are
+// sent are also cleaned and, unless KeepOrder is set, sorted like the matches of a pattern; l.inputOrder then has the original order.
 func (l *list) normalizeFileItems(c *command.Call, req *request.Request) error {
 	in := c.Input
 	sent := req.Folder() == ""

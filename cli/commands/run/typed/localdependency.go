@@ -37,6 +37,7 @@ type copyDiff struct {
 
 func (o *copyDiff) isSame() bool { return len(o.required)+len(o.preferred) == 0 }
 
+// closerFirst orders copies by how few files differ: required files first, then preferred ones.
 func closerFirst(a, b *copyDiff) int {
 	return cmp.Or(cmp.Compare(len(a.required), len(b.required)), cmp.Compare(len(a.preferred), len(b.preferred)))
 }
@@ -56,6 +57,8 @@ func FindLocalDependency(ctx context.Context, c *command.Call, req *request.Requ
 	return nil
 }
 
+// findStageDependency is FindLocalDependency for one stage. It probes only if the stage prefers files, this machine can run it, and no
+// other shares its folder.
 func findStageDependency(ctx context.Context, c *command.Call, st *task.StageSpec, unanswered []string) *LocalDependency {
 	env := &environment{}
 	if !st.PrefersFiles() || st.Broadcast || env.findMachines(ctx, c, st.Require) != nil {
@@ -118,7 +121,7 @@ func (d *LocalDependency) compare(ctx context.Context, c *command.Call, st *task
 	return copies
 }
 
-// limitToHalfSurvey returns as many names as fit into half of a survey.
+// limitToHalfSurvey returns as many names as fit into half of a survey, so that required and preferred files both get room.
 func limitToHalfSurvey(names []string) []string {
 	return names[:min(len(names), listed.MaxSurveyedFiles/2)]
 }

@@ -16,8 +16,8 @@ import (
 // systemFolders hold each machine's own programs and settings.
 var systemFolders = []string{"bin", "sbin", "lib", "lib64", "usr", "opt", "etc", "proc", "sys", "dev", "run", "System", "Library", "Applications", "Windows", "Program Files"}
 
-// namedFiles returns what a command names without a placeholder: files and folders in its folder, and other files by their absolute
-// paths. The program itself and the system's files do not count unless they are in the command's folder.
+// namedFiles returns the existing paths that a command names without a placeholder: files and folders in its folder, and other files by
+// their absolute paths. The program itself and the system's files do not count unless they are in the command's folder.
 func namedFiles(req *request.Request) (files []string) {
 	folder := req.Folder()
 	for _, name := range withGlobMatches(folder, mentions.NamesIn(req.Command)) {

@@ -12,9 +12,9 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// resolveForeignWorkdir interprets a --workdir that is absolute only on another OS, such as /tmp typed on Windows. It stays a relative
-// path if that folder exists here and an eligible machine has this OS. Otherwise it names a folder on the machines with the other OS, if
-// there are any.
+// resolveForeignWorkdir interprets a --workdir that is absolute only on another OS, such as /tmp typed on Windows. It stays a relative path
+// if that folder exists here and an eligible machine has this OS. Otherwise it names a folder on the machines with the other OS, if there
+// are any. It asks the cluster, and returns a copy of req with the choice in Place.IsOfOtherSystem.
 func resolveForeignWorkdir(ctx context.Context, c *command.Call, req *request.Request) (*request.Request, error) {
 	dir := req.Place.Workdir
 	if dir == nil || filepath.IsAbs(*dir) || !names.IsAbsolute(*dir) {

@@ -26,11 +26,13 @@ type folderRule struct {
 	isDropped      bool     // a stored schedule works in other folders, because no machine that can run it shares its own
 }
 
+// requirement returns the placement requirement that allows only r.machines.
 func (r folderRule) requirement() task.Requirement {
 	return task.Requirement{Label: "node", Op: task.OpIn, Values: r.machines}
 }
 
-// folderRuleFor returns the request's folderRule, which is the zero value if the command may run in other folders.
+// folderRuleFor returns the request's folderRule, which is the zero value if the command may run in other folders. The edit of a stored
+// schedule gets only the machines that were stored with it.
 func folderRuleFor(req *request.Request, env *environment) folderRule {
 	if !env.inCluster() || !req.NeedsCallersFolder() {
 		return folderRule{}
@@ -53,8 +55,8 @@ func folderRuleFor(req *request.Request, env *environment) folderRule {
 	return folderRule{applies: true, admitsUnproven: true, machines: append(proved, env.machinesWith(unknownFolder)...)}
 }
 
-// SharingMachines returns the machines that the folderRule of a request's stage allows. It returns nil if the rule excludes none, or if
-// its requirement cannot be told from those of the user.
+// SharingMachines recovers the machine list that setFolderRule appended to the requirements of st, a stage built from req. An edit of a
+// schedule needs it to keep that list. It returns nil if none was added, or if it cannot be told from the user's own requirements.
 func SharingMachines(req *request.Request, st *task.StageSpec) []string {
 	own, _ := command.ParseSelector(strings.Join(req.Requirements(), ",")) // the stage was built from them
 	if len(st.Require) <= len(own) || req.Sets("placement.require", "placement") {
@@ -66,7 +68,7 @@ func SharingMachines(req *request.Request, st *task.StageSpec) []string {
 	return nil
 }
 
-// withHome returns names with this machine added. It always has the folder, even while it can take no task.
+// withHome returns names with this machine added, if it is a member. It always has the folder, even while it can take no task.
 func (env *environment) withHome(names []string) []string {
 	if env.home == "" || slices.Contains(names, env.home) {
 		return names
@@ -79,7 +81,7 @@ func (env *environment) notSharing() []string {
 	return slices.Concat(env.machinesWith(separateFolder), env.machinesWith(noFolder))
 }
 
-// setFolderRule stores rule in f, and adds its requirement to placement.require.
+// setFolderRule stores rule in f, and resets placement.require to the request's requirements plus the rule's, if the rule names machines.
 func (f *jobFile) setFolderRule(req *request.Request, rule folderRule) {
 	f.folderRule = rule
 	f.Placement.Require = req.Requirements()
@@ -88,8 +90,8 @@ func (f *jobFile) setFolderRule(req *request.Request, rule folderRule) {
 	}
 }
 
-// loadWithFolderRule loads the job file, and applies its folderRule and mount points to the spec. If no eligible machine shares the
-// folder, it returns a usage error. A stored schedule without --here instead drops the rule, with a warning.
+// loadWithFolderRule loads the job file, and applies its folderRule and mount points to the spec. If no eligible machine shares the folder,
+// it returns a usage error. A stored schedule without --here instead drops the rule from f, also for later loads, with a warning.
 func (f *jobFile) loadWithFolderRule(c *command.Call, req *request.Request, env *environment, load jobfile.Options) (jobfile.Job, error) {
 	job, err := loadFile(c, f, env.loadOptions(load))
 	if err != nil {
@@ -122,7 +124,7 @@ func (f *jobFile) loadWithFolderRule(c *command.Call, req *request.Request, env 
 }
 
 // leavesNoMachine reports whether rule excludes every machine that could otherwise run the stage. If no machine is eligible anyway, it
-// leaves the explanation to the cluster, unless the rule has no machine to name.
+// returns false and the cluster explains why, unless the rule needs a list of machines and has none.
 func (env *environment) leavesNoMachine(rule folderRule, st *task.StageSpec) bool {
 	suitable := env.eligibleMachines(st, rule)
 	if len(suitable) == 0 {

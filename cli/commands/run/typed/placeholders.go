@@ -67,8 +67,8 @@ type translator struct {
 	warnings     []string // about braced texts that do not select the column that the user probably means
 }
 
-// command translates the placeholders in a command. If there are none, it appends the item as the last argument. several means that a
-// shard has several items.
+// command translates the placeholders in a command. If there are none, it appends the item or the row's cells as the last arguments, unless
+// the command gets them itself, from $LANJOBS_ITEM or "task next". several means that a shard has several items.
 func (f *translator) command(words []string, several bool) ([]string, error) {
 	out, err := f.replace(words)
 	if err != nil || !slices.Equal(out, words) {
@@ -88,11 +88,13 @@ func (f *translator) command(words []string, several bool) ([]string, error) {
 	return out, nil
 }
 
+// columnVars returns a variable for each column of a table, such as ${LANJOBS_ITEM_TOWN}.
 func (l *list) columnVars() []string {
 	return task.Map(l.Columns, func(column string) string { return "${" + task.ColumnVar(column) + "}" })
 }
 
-// replace replaces the placeholders in the words of a command, or in patterns.
+// replace returns the words of a command, or patterns, with variables in place of their placeholders. It collects notes and warnings in f,
+// and fails on an unknown column or an unsupported placeholder.
 func (f *translator) replace(words []string) ([]string, error) {
 	out := make([]string, len(words))
 	for i, word := range words {
@@ -115,9 +117,11 @@ type braces struct {
 	word, from, to int
 }
 
-func (b braces) text() string    { return b.words[b.word][b.from:b.to] }
-func (b braces) inside() string  { return strings.Trim(b.text(), "{}") }
-func (b braces) doubled() bool   { return strings.HasPrefix(b.text(), "{{") }
+func (b braces) text() string   { return b.words[b.word][b.from:b.to] }
+func (b braces) inside() string { return strings.Trim(b.text(), "{}") }
+func (b braces) doubled() bool  { return strings.HasPrefix(b.text(), "{{") }
+
+// inProgram reports whether the braces are in the source text of a program, where they are probably its syntax.
 func (b braces) inProgram() bool { return shell.InProgram(b.words, b.word, b.from) }
 
 // follows reports whether one of the characters comes directly before the braces.
@@ -200,6 +204,7 @@ func (f *translator) warnOfNearHeading(b braces, name string) {
 	}
 }
 
+// warn adds a warning to f.warnings, unless it is empty or already there. jobFile.printWarnings prints them.
 func (f *translator) warn(warning string) {
 	if warning != "" && !slices.Contains(f.warnings, warning) {
 		f.warnings = append(f.warnings, warning)
@@ -224,7 +229,7 @@ func (f *translator) keepLiteral(b braces) (string, error) {
 	return b.text(), nil
 }
 
-// headings lists the placeholders of a table.
+// headings formats the first placeholders of a table's columns for an error message.
 func (f *translator) headings() string { return wording.FirstFew(f.list.Placeholders(), 12, " ") }
 
 // scanFilePatterns records whether the --files patterns name a heading, and their warnings. It does not translate them: package jobfile
@@ -236,7 +241,7 @@ func (f *translator) scanFilePatterns(patterns []string) {
 	f.warnings = trial.warnings
 }
 
-// notes returns what the person should know about the placeholders that have been replaced so far.
+// notes returns a note about the first braced text that looks like a placeholder but was left as it is, if there is one.
 func (f *translator) notes() (notes []string) {
 	if len(f.kept) > 0 {
 		notes = append(notes, fmt.Sprintf("%s is not a placeholder here, and stays as it is. The item is {}; columns need --csv.", f.kept[0]))

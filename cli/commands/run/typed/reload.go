@@ -16,7 +16,7 @@ import (
 	"lanjobs/task/spec/origin"
 )
 
-// ListOf returns the list of a stored stage, or nil if it has none.
+// ListOf returns the items of a stored stage as a jobfile.Options.List, so that a reload keeps them. It is nil if the stage has none.
 func ListOf(st *task.StageSpec) *itemlist.List {
 	l := list{List: *itemlist.Of(st)}
 	return l.forLoader()
@@ -32,8 +32,9 @@ const (
 	ToChangeLimits                      // the caller updates a limit, which takes effect only if nothing else changes
 )
 
-// ReloadJob reloads the stored job file of a typed command against the files as they are now. The job keeps its list, which may have come from
-// a pipe, or from a pattern that now matches the job's own results.
+// ReloadJob reloads the stored job file of a typed command against the files as they are now. The job keeps its list, which may have come
+// from a pipe, or from a pattern that now matches the job's own results. Unless why is ToCompare, it may probe the machines and add a key
+// to load.Set.
 func ReloadJob(ctx context.Context, c *command.Call, old *task.Spec, load jobfile.Options, why ReloadPurpose) (jobfile.Job, error) {
 	updates := why != ToCompare
 	st, env := &old.Stages[len(old.Stages)-1], &environment{}

@@ -79,7 +79,7 @@ func fillPattern(st *task.StageSpec, pattern, item string) string {
 	return path.Clean(pattern)
 }
 
-// dropResultFolders removes from l the folders that have the results of other items.
+// dropResultFolders removes from l the folders that have the results of other items, and says so. It fails if no item remains.
 func dropResultFolders(c *command.Call, req *request.Request, f *jobFile, l *list) error {
 	if len(l.folders) == 0 && !slices.ContainsFunc(l.patterns, glob.TakesFolders) {
 		return nil
@@ -105,7 +105,7 @@ func dropResultFolders(c *command.Call, req *request.Request, f *jobFile, l *lis
 }
 
 // skipExisting implements --skip-existing. It removes from l the items whose results all exist in the folder into, and the items that are
-// themselves results of other items. It returns loader.ErrNothingLeft if no item remains.
+// themselves results of other items. It returns loader.ErrNothingLeft if no item remains. It prints notes on what it has skipped or kept.
 func skipExisting(ctx context.Context, c *command.Call, f *jobFile, l *list, into string) error {
 	if len(l.Items) == 0 {
 		return c.Usage("--skip-existing cannot look for results, because only a machine of the cluster can list the files in %s.", f.Workdir)

@@ -34,6 +34,7 @@ type Rows struct {
 	results map[string][]string // the per-item patterns for each result pattern
 }
 
+// newRows describes the rows of a --sync request: which of its words may name inputs, and which results belong to each row.
 func newRows(req *request.Request, l *list, f *jobFile) *Rows {
 	r := &Rows{Columns: l.Columns, Headings: l.KeptHeadings(), results: map[string][]string{}}
 	switch {
@@ -85,6 +86,7 @@ func (r *Rows) addName(name, program string) {
 	}
 }
 
+// addResult records the per-item patterns of a result pattern, for ResultsOf. A single command gets only its literal results.
 func (r *Rows) addResult(pattern string, l *list, f *jobFile) {
 	isLiteral := !glob.HasWildcard(pattern) && len(task.VarsIn(pattern)) == 0
 	switch {
@@ -95,7 +97,7 @@ func (r *Rows) addResult(pattern string, l *list, f *jobFile) {
 	}
 }
 
-// ResultsOf returns the patterns that match a single row's share of a result pattern.
+// ResultsOf returns the patterns that match a single row's share of a result pattern. There are none if that share cannot be told.
 func (r *Rows) ResultsOf(pattern string) []string { return r.results[pattern] }
 
 // isSystemPath reports whether name is an absolute path in one of the systemFolders.
