@@ -12,8 +12,8 @@ import (
 // This file implements --accept. The manifest records an accepted result as if a job had delivered its present content. So the acceptance
 // survives a move or a copy of the folder, and ends when the content changes.
 
-// acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names. If one of those names matches no
-// doubt, it clears none and returns a usage error.
+// acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names, reviews them again, and empties that
+// list. If one of those names matches no doubt, it clears none and returns a usage error.
 func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 	if len(pl.inv.Accept) == 0 {
 		return nil
@@ -99,7 +99,8 @@ func newAcceptList(files []File) acceptList {
 	return list
 }
 
-// covers reports whether the list names the file at an absolute path, or a folder above it. An empty path is never covered.
+// covers reports whether the list names the file at an absolute path, or a folder above it, and marks those names as used for checkAllUsed. An empty
+// path is never covered.
 func (l acceptList) covers(path string) (isCovered bool) {
 	for below := ""; path != below; below, path = path, filepath.Dir(path) {
 		key := WithoutLinks(path)

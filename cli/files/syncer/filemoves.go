@@ -121,7 +121,7 @@ func (search *entrySearch) fromOwners(ctx context.Context) bool {
 }
 
 // fromOtherManifests tries to reuse the entry that another invocation's manifest has for the item's path, and reports whether it succeeded. It works
-// without knowing the result paths.
+// without knowing the result paths. A new item takes the entry of Config.FormerManifestKey in any state, if the cache key matches.
 func (search *entrySearch) fromOtherManifests(ctx context.Context) bool {
 	for _, other := range search.owners.others {
 		e := other.entries[search.own.path]

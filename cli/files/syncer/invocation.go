@@ -28,7 +28,7 @@ type Invocation struct {
 	Dirs           []string // the folders in which the search for items starts
 	Items          []Item
 	Unreadable     []Item // the files and folders among the sources that could not be searched
-	// Arrivals, if set, lists the sources again, and returns those that are not among Items.
+	// NewSources, if set, lists the sources again, and returns those that are not among Items.
 	NewSources func() []Item
 	// Accept lists the files and folders whose doubts the user settles (--accept). Plan fails if any of them is not in doubt.
 	Accept []File

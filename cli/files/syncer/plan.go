@@ -61,7 +61,7 @@ func (p *Plan) MissingConsent() (all Consent) {
 	return all
 }
 
-// Adopted returns how many results Run has adopted without a doubt.
+// Adopted returns how many result files Run has adopted without a doubt. An item may have several.
 func (p *Plan) Adopted() int { return p.adopted }
 
 // StepsWith returns the steps that have one of the actions, in a new slice.

@@ -86,7 +86,8 @@ func (c snapshot) withChangeTag(now Stamp) snapshot {
 	return c
 }
 
-// isAsSent reports whether an entry's source is unchanged since its job was submitted, or has been replaced by its own in-place result.
+// isAsSent reports whether an entry's source is unchanged since its job was submitted, or has been replaced by its own in-place result. It is false
+// if the source is gone, and may read the whole file if its stamp differs.
 func (sc *scanner) isAsSent(ctx context.Context, e *entry) bool {
 	source, err := sc.sourceAt(e.path)
 	switch {

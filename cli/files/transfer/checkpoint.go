@@ -34,8 +34,8 @@ func CheckpointFolder(stage string, shard int) string {
 	return path.Join(CheckpointDir, stage, strconv.Itoa(shard))
 }
 
-// FetchCheckpoint copies the last checkpoint of a shard into its folder, and returns its files. If the download fails,
-// the folder stays as it was.
+// FetchCheckpoint replaces a shard's CheckpointFolder in r.Into with its last checkpoint, and returns the new files. Old files that differ
+// are backed up, even without Force. If the download fails, the folder stays as it was.
 func (r *Results) FetchCheckpoint(ctx context.Context, stage string, shard int) ([]task.File, error) {
 	folder := CheckpointFolder(stage, shard)
 	if err := r.checkMount(filepath.Join(r.Into, folder)); err != nil {

@@ -87,8 +87,9 @@ func (r *Results) prepareFolderMark(v apitype.ResultView, into string) (mark fun
 	}
 }
 
-// confirmDeliveries saves the receipts, fsyncs the folders of the queued files, and tells the cluster that it may evict its copies. A
-// failed request is queued again, unless the cluster has refused it, as it does for a viewer.
+// confirmDeliveries saves the receipts, fsyncs the folders of the queued files, and tells the cluster that it may evict its copies. It
+// tells nothing for files of r.Aside, or if the fsync fails. A failed request is queued again, unless the cluster has refused it, as it
+// does for a viewer.
 func (r *Results) confirmDeliveries(ctx context.Context) {
 	r.History.save()
 	for folder, all := range r.unconfirmed.drain() {

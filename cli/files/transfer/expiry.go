@@ -83,7 +83,8 @@ func (e *Expiry) mayExpire(file replaced.File) bool {
 
 func dashesAsSpaces(text string) string { return strings.ReplaceAll(text, "-", " ") }
 
-// Expire deletes the expired backups in r.Into, and prints a note. Call it before the job runs, whose results may need the space.
+// Expire deletes the expired backups in r.Into, and prints a note. It does nothing without r.Expiry. Call it before the job runs, whose
+// results may need the space.
 func (r *Results) Expire() {
 	if r.Expiry == nil {
 		return

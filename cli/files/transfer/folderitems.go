@@ -104,7 +104,8 @@ func (g *folderOmissions) print(c *command.Call) {
 	}
 }
 
-// IsFolderAsSent reports whether a folder item is unchanged since the job was sent, judged by the stamp in f.Modified.
+// IsFolderAsSent reports whether a folder item is unchanged since the job was sent, judged by the stamp in f.Modified. It lists the whole
+// folder. A deleted folder counts as unchanged, and an unreadable one as changed.
 func IsFolderAsSent(spec *task.Spec, f task.File) bool {
 	return folderChange(spec, f, PathOf(spec, f.Name)) == receipts.Unchanged
 }

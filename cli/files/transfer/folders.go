@@ -31,7 +31,8 @@ func matchingAncestors(pattern, name string) (folders []string) {
 	return folders
 }
 
-// addFolderReceipts records for each result folder whether all its files have been delivered, and how many have receipts.
+// addFolderReceipts records for each result folder whether all its files have been delivered, and how many have receipts. HasWholeFolder
+// reads that in later runs.
 func (r *Results) addFolderReceipts(results []apitype.ResultView) {
 	spec := r.Sources.Spec()
 	if spec == nil || r.History == nil || r.Aside != "" {
@@ -81,7 +82,7 @@ func (h *History) countReceipts(paths []string) (n int) {
 	return n
 }
 
-// HasDelivered reports whether this machine has ever delivered a file to a path.
+// HasDelivered reports whether path has a receipt from this machine. It does not look at the file, which may have changed or be gone.
 func (h *History) HasDelivered(path string) bool {
 	if h == nil {
 		return false

@@ -69,8 +69,8 @@ func (s *Sources) wouldEditTwice(path string, sum task.Sum, v apitype.ResultView
 	return slices.ContainsFunc(s.inputsAt(path), readsCurrent) && s.isInPlaceEdit(path, v)
 }
 
-// RerunIsSecondPass reports whether the result v has replaced its own input, so that a retry of its task would process the file twice.
-// sendsFiles means that the retry uploads the folder's files again.
+// RerunIsSecondPass reports whether the result v has replaced its own input and a retry of its task would read that result, and so process
+// the file twice. sendsFiles means that the retry uploads the folder's files again.
 func (s *Sources) RerunIsSecondPass(ctx context.Context, v apitype.ResultView, sendsFiles bool) bool {
 	if s == nil || !v.IsResult() || v.Untouched || s.hasSent(v.Name, v.Sum) {
 		return false

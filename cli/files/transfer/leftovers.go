@@ -89,7 +89,8 @@ func (r *Results) untouchedOldResults(ctx context.Context) (passedOn []oldResult
 	return passedOn
 }
 
-// sentOldResults returns the sorted names of the job's common inputs that are unchanged results of an earlier run.
+// sentOldResults returns the sorted names of the job's common inputs that are unchanged results of an earlier run. The targets that a
+// BuildStep has added do not count.
 func (r *Results) sentOldResults() []string {
 	spec := r.Sources.Spec()
 	common := slices.Clone(spec.Files)

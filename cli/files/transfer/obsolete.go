@@ -110,7 +110,8 @@ const (
 	earlierResult
 )
 
-// notePredecessor records what a result has found at its destination. Call it before the result gets its receipt.
+// notePredecessor records what a result has found at its destination, and that file's receipt, for removeObsolete. isEqual means that the file has
+// the result's content. Call it before the result gets its receipt.
 func (r *Results) notePredecessor(in *incoming, isEqual bool) {
 	receipt := r.History.ReceiptAt(in.path)
 	r.oldReceipts.LoadOrStore(in.Name, receipt)
@@ -132,8 +133,9 @@ func foldedNames(list []apitype.ResultView) map[string]bool {
 	return isListed
 }
 
-// removeObsolete moves the files that are no longer results out of each completely delivered folder of ExclusiveResults. It returns an error
-// if a folder may remain a mix of two runs. list has all results of the selected tasks.
+// removeObsolete moves the files that are no longer results to .lanjobs-replaced, out of each completely delivered folder of ExclusiveResults, and
+// warns of them. That needs Force or a BuildStep, unless this command has delivered the file. It returns an error if a folder may remain a mix of two
+// runs. list has all results of the selected tasks.
 func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView) (err error) {
 	if r.Sources == nil {
 		return nil
@@ -178,7 +180,8 @@ func (r *Results) removeObsolete(ctx context.Context, list []apitype.ResultView)
 	return cmp.Or(err, r.mixedFolderError(ofOtherAttempt, unknown))
 }
 
-// restoreReceipts takes back the receipts that would hide from the next command what this one has found in a mixed folder.
+// restoreReceipts gives the results in a mixed folder their earlier receipts back, and saves them. With the new receipts, the next command would not
+// notice that the folder is mixed. found is the folder's predecessor.
 func (r *Results) restoreReceipts(list []apitype.ResultView, isInFolder func(apitype.ResultView) bool, found predecessor) {
 	if r.History == nil {
 		return
@@ -193,7 +196,8 @@ func (r *Results) restoreReceipts(list []apitype.ResultView, isInFolder func(api
 	r.History.save()
 }
 
-// mixedFolderError returns the error for the surplus files that have stayed in result folders, or nil if there are none.
+// mixedFolderError returns the error for the surplus files that have stayed in result folders, or nil if there are none. Files of another attempt
+// also make HasLeftOlderResult true.
 func (r *Results) mixedFolderError(ofOtherAttempt, unknown []string) error {
 	const shown = 5
 	show := func(names []string) string { return wording.FirstFew(task.Map(names, task.ShowFile), shown, ", ") }
@@ -216,8 +220,9 @@ func (r *Results) warnOfMoved(names []string) {
 	}
 }
 
-// clearWay makes room for the results that were a folder last time and are a file now, or the other way round. An obstacle that it may not
-// remove whole stays whole, and the delivery of that result reports it.
+// clearWay makes room for the results that were a folder last time and are a file now, or the other way round: it moves the old files to
+// .lanjobs-replaced. It needs Force, a BuildStep or a Gate. An obstacle that it may not remove whole stays whole, and the delivery of that result
+// reports it.
 func (r *Results) clearWay(ctx context.Context, results []apitype.ResultView, tried map[string]bool) {
 	mayReplace := r.Force || r.Step != nil || r.Gate != nil
 	if !mayReplace || r.Sources == nil || r.Aside != "" {
@@ -304,8 +309,9 @@ func (r *Results) lstat(name string) (fs.FileInfo, error) {
 	return root.Lstat(name)
 }
 
-// isOfOtherAttempt reports whether a file was delivered from this job. If its folder is a unit, a job with the same work counts too, if it has
-// delivered the file since this one was submitted. A repeated run --sync starts such a job.
+// isOfOtherAttempt reports whether a file that is no longer a result was delivered from this job, and so from another attempt of its task. If its
+// folder is a unit, a job with the same work counts too, if it has delivered the file since this one was submitted. A repeated run --sync starts such
+// a job.
 func (r *Results) isOfOtherAttempt(name string, isUnit func() bool) bool {
 	file := filepath.Join(r.Into, name)
 	receipt := r.History.ReceiptAt(file)

@@ -17,7 +17,8 @@ import (
 
 const shardVar = "LANJOBS_SHARD"
 
-// staleReports returns the files in r.Into that match a report pattern, but that no task of this job has written. list has the job's files.
+// staleReports returns the files in r.Into that match a report pattern, but that no task of this job has written, so that the user can be
+// warned. It skips sources, and a pattern for which each of its tasks has written a match. list has the job's files.
 func (r *Results) staleReports(j *apitype.JobView, list []apitype.ResultView) []string {
 	search := &staleReportSearch{dir: os.DirFS(r.Into), made: map[string]bool{}}
 	written := map[string]map[int][]string{} // the names of the reports, by stage and shard

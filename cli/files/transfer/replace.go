@@ -8,6 +8,7 @@ import (
 )
 
 // commit renames the finished download part to its destination through replaced.Replace, and prints where the backup of the old file is.
+// With --sync, the Gate does the rename, and the summary names the backups. The caller holds r.mu.
 func (r *Results) commit(a *incoming, part string) error {
 	isLastBuild := r.Step.hasAdded(a.Name) && r.History.ReceiptAt(a.path).Sum != ""
 	editsInPlace := a.isResult && a.role != roleNone && !isLastBuild
@@ -71,7 +72,8 @@ func (r *Results) keeperIn(into string) replaced.Keeper {
 // maxPrintedBackups is how many backups a command names individually.
 const maxPrintedBackups = 5
 
-// printBackup prints where the backup of the replaced file name is, if one was made.
+// printBackup counts the backup of the replaced file name, if one was made, and prints where it is. After maxPrintedBackups, it names only
+// their folder, once.
 func (r *Results) printBackup(name string, kept replaced.Kept) {
 	if kept.Path == "" {
 		return

@@ -115,7 +115,8 @@ func printOfferRefused(c *command.Call, refusal error) {
 	}
 }
 
-// IsReadInPlace reports whether the node can read the named inputs directly from the job's folder, so that they need no upload.
+// IsReadInPlace reports whether the node can read the named inputs directly from the job's folder, so that they need no upload. It finds
+// out by offering them to the node. Only a refusal gives false, and no other error.
 func IsReadInPlace(ctx context.Context, c *command.Call, spec *task.Spec, names []string) bool {
 	for _, name := range names {
 		if _, elsewhere := spec.Origin(name); elsewhere {
@@ -197,7 +198,8 @@ func describeFiles(files []task.File) string {
 	return fmt.Sprintf("%s (%s)", task.ShowFiles(shown), task.Bytes(task.TotalSize(files)))
 }
 
-// upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads.
+// upload uploads the job's files that the node does not have yet, and returns that node. It resumes interrupted uploads, and makes up to
+// maxTries rounds. The files need their checksums.
 func upload(ctx context.Context, c *command.Call, spec *task.Spec) (task.NodeID, error) {
 	files := slices.DeleteFunc(spec.StoredFiles(), func(f task.File) bool { return PathOf(spec, f.Name) == "" })
 	last := errors.New("the node still reports the uploaded files as missing")
@@ -261,7 +263,7 @@ func uploadFrom(ctx context.Context, c *command.Call, f task.File, from int64, r
 }
 
 // AwaitCopy calls ReleaseClaim for each job, waits until its files are replicated to a second machine, and prints whether this machine may
-// sleep.
+// sleep. A failed copy is only a note. In a cluster of one machine, it neither waits nor prints that.
 func AwaitCopy(ctx context.Context, c *command.Call, specs []*task.Spec) {
 	specs = slices.DeleteFunc(slices.Clone(specs), func(s *task.Spec) bool { return s.Home.Offer == "" && len(s.StoredFiles()) == 0 })
 	if len(specs) == 0 {

@@ -24,7 +24,7 @@ func attachmentOf(sorted []string) command.Attachment {
 	return command.AsProgram
 }
 
-// setsList reports whether a value of --set gives a command several tasks.
+// setsList reports whether a value of --set may give a command several tasks: it sets any key of shards, or turns broadcast on.
 func setsList(setting string) bool {
 	key, value, _ := strings.Cut(setting, "=")
 	return isWithin(key, "shards") || key == "broadcast" && value != "false"

@@ -12,7 +12,8 @@ import (
 	"lanjobs/task/spec/runline"
 )
 
-// ParseCommandLine parses the command line that a schedule displays. hidden has the values of --set that the display leaves out, by key.
+// ParseCommandLine parses the command line that a schedule displays, which must have --schedule. hidden has the values of --set that the
+// display leaves out, by key.
 func ParseCommandLine(text string, hidden map[string]string, env Environment) (*Request, error) {
 	words, err := runline.Split(text)
 	if err != nil {
@@ -59,7 +60,8 @@ type Change struct {
 	Workdir        string
 }
 
-// With returns a new request with the change applied. r must come from a schedule.
+// With returns a new request with the change applied. c.On also removes --here, --all and the conditions of --require that name a machine.
+// r must come from a schedule.
 func (r *Request) With(c Change) (*Request, error) {
 	flags := r.invocation.resolvedFlags()
 	if c.On != "" {
@@ -74,7 +76,8 @@ func (r *Request) With(c Change) (*Request, error) {
 	return parseStored(formatArgs(flags, r.invocation.operands), r.invocation.env)
 }
 
-// withFlag replaces the flags that have the same settingOf with flag, or appends flag if there are none.
+// withFlag replaces the flags that control the same setting (see settingOf) with flag, or appends flag if there are none. It may overwrite
+// the slice flags.
 func withFlag(flags []task.KV, flag task.KV) []task.KV {
 	setsTheSame := func(f task.KV) bool { return settingOf(f) == settingOf(flag) }
 	at := slices.IndexFunc(flags, setsTheSame)
@@ -125,12 +128,14 @@ func withoutMachines(flags []task.KV) (rest []task.KV) {
 	return rest
 }
 
-// HasSameRuns reports whether two requests differ at most in the times and names of their schedules.
+// HasSameRuns reports whether two requests differ at most in the times and names of their schedules. If so, an edit can keep the job that
+// the schedule stores.
 func (r *Request) HasSameRuns(other *Request) bool {
 	return slices.Equal(r.runFlags(""), other.runFlags("")) && slices.Equal(r.invocation.operands, other.invocation.operands)
 }
 
-// HasOperandsOf reports whether a schedule's command line has the same operands as r: the same command or job file.
+// HasOperandsOf reports whether shown, the command line of a schedule, ends with the operands of r: its command, or its job file and
+// parameters. Flags are not compared.
 func (r *Request) HasOperandsOf(shown string) bool {
 	return strings.HasSuffix(shown, " "+runline.Join(r.invocation.operands))
 }

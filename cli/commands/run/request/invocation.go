@@ -122,8 +122,8 @@ func (r *Request) ScheduleName(machine string) string {
 	return r.generatedName(machine, r.invocation.flags)
 }
 
-// NameWithoutHere returns the name that an earlier release has generated for a schedule with --sync, before it needed --here. It returns
-// "" for any other request.
+// NameWithoutHere returns the name that an earlier release would have generated for this --sync --here schedule, when it needed no --here,
+// so that the new schedule can replace the old one. It returns "" for any other request, and with --name or compared --files.
 func (r *Request) NameWithoutHere(machine string) string {
 	if !r.Results.Sync || !r.Place.Here || len(r.Files.Compared) > 0 || cmp.Or(r.Name, r.Set["name"]) != "" {
 		return ""
@@ -131,6 +131,8 @@ func (r *Request) NameWithoutHere(machine string) string {
 	return r.generatedName(machine, slices.DeleteFunc(slices.Clone(r.invocation.flags), func(f task.KV) bool { return f.Name == "here" }))
 }
 
+// generatedName returns namePrefix plus a hash of the machine, the folder, the persistent flags and the operands. Typing the same command
+// again must give the same name, so that it replaces its schedule.
 func (r *Request) generatedName(machine string, flags []task.KV) string {
 	sorted := slices.SortedStableFunc(slices.Values(persistentFlags(flags)), func(a, b task.KV) int { return strings.Compare(a.Name, b.Name) })
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", machine, r.Dir, sorted, r.invocation.operands))
@@ -145,7 +147,8 @@ func (r *Request) programName() string {
 	return strings.TrimSuffix(program, filepath.Ext(program))
 }
 
-// IsNameless reports whether ScheduleName falls back to names.Nameless, because it can use nothing of the program's name.
+// IsNameless reports whether ScheduleName generates a name that starts with names.Nameless, because it can use nothing of the program's
+// name. The caller then suggests --name.
 func (r *Request) IsNameless() bool {
 	if cmp.Or(r.Name, r.Set["name"]) != "" {
 		return false

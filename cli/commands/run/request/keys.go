@@ -25,8 +25,8 @@ var conflictingFlags = map[string][]string{
 
 var listFlags = []string{"shards", "each", "lines", "csv", "pipe", "stdin"}
 
-// resolveSetAliases converts each --set that is an alias for a flag into that flag. It returns the new flags and the remaining --set
-// values.
+// resolveSetAliases converts each --set that is an alias for a flag into that flag, and returns the new flags and the remaining --set
+// values. It fails if any key conflicts with a flag (checkKey). A value that the flag would refuse stays a --set.
 func resolveSetAliases(typed flagValues, set map[string]string) (flagValues, map[string]string, error) {
 	g, rest := maps.Clone(typed), maps.Clone(set)
 	for _, key := range slices.Sorted(maps.Keys(set)) {
@@ -50,7 +50,7 @@ func resolveSetAliases(typed flagValues, set map[string]string) (flagValues, map
 	return g, rest, nil
 }
 
-// checkKey returns an error if --set key conflicts with one of the flags, or with having a command.
+// checkKey returns an error if --set key conflicts with one of the flags or with having a command, or makes a schedule without --detach.
 func checkKey(g flagValues, key string) error {
 	for _, same := range append([]string{flagByKey[key]}, conflictingFlags[key]...) {
 		if g.has(same) {

@@ -33,7 +33,8 @@ func (r *Request) readPlace() error {
 	return nil
 }
 
-// checkSyncPlace refuses a new --sync that does not say what its command reads. In the current folder, nothing would reveal a forgotten input.
+// checkSyncPlace refuses a newly typed --sync that would run in the current folder by default, without --here or --on. There, nothing would
+// reveal an input that the user has forgotten to name.
 func (r *Request) checkSyncPlace() error {
 	hasChosen := !r.InCurrentFolder() || r.Place.Here || r.Place.On != ""
 	if !r.Results.Sync || hasChosen || r.IsStored() {

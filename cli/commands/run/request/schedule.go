@@ -49,13 +49,15 @@ func readSchedule(when string, set map[string]string) (*Schedule, map[string]str
 	return &Schedule{Keys: keys}, rest, nil
 }
 
-// isSingleCommand reports whether the request is a command without a list or shards. With --all, it runs once on each machine.
+// isSingleCommand reports whether the request is a command without a list or shards. One with --all counts too: it runs once on each
+// machine.
 func (r *Request) isSingleCommand() bool {
 	repeats := r.List.Repeat == NTimes || r.List.Repeat.HasList() || r.SetsWithin("shards")
 	return r.IsCommand() && !repeats
 }
 
-// MovesFiles reports whether a run may upload files from the current folder, or deliver results there.
+// MovesFiles reports whether a run may upload files from the current folder or deliver results there, so that a schedule needs a launcher.
+// It assumes so for any job file or recipe, whatever that contains.
 func (r *Request) MovesFiles() bool {
 	return !r.IsCommand() || r.SendsFiles() || r.SetsWithin("files", "results", "optional_results", "reports", "setup_files")
 }
@@ -65,7 +67,8 @@ func (r *Request) NeedsLauncher() bool {
 	return !r.isSingleCommand() || r.MovesFiles() || r.Results.Sync
 }
 
-// StaysHere reports whether a schedule pins its command to this machine, as cron does.
+// StaysHere reports whether a schedule pins its command to this machine, as cron does. That holds for a single command without --anywhere,
+// for which the user has chosen no machines.
 func (r *Request) StaysHere() bool {
 	if !r.isSingleCommand() || r.NamesMachines() || r.Place.Anywhere {
 		return false
@@ -88,7 +91,8 @@ func (r *Request) EachRun(machine string) (*Request, error) {
 	return each, nil
 }
 
-// ScheduledJob returns the request that submits a schedule without a launcher. when has the keys of the schedule.
+// ScheduledJob returns the request that submits a schedule without a launcher: a detached run that has the schedule's name, and the
+// schedule.* keys in when as --set.
 func (r *Request) ScheduledJob(machine string, when map[string]string) (*Request, error) {
 	job := slices.DeleteFunc(r.runFlags(machine), func(f task.KV) bool { return f.Name == "keep-order" || setKey(f) == "name" })
 	job = append(job, task.KV{Name: "name", Value: r.ScheduleName(machine)}, task.KV{Name: "detach", Value: "true"})
@@ -98,7 +102,8 @@ func (r *Request) ScheduledJob(machine string, when map[string]string) (*Request
 	return Parse(formatArgs(job, r.invocation.operands), r.invocation.env)
 }
 
-// runFlags returns the flags for one run of a schedule. Schedules store them, so their order must stay as it is.
+// runFlags returns the flags for one run of a schedule: the typed ones without those of the schedule itself. It adds resources.slot=false
+// for a single command unless choosesSlot, and --on machine if StaysHere. Schedules store the flags, so their order must stay as it is.
 func (r *Request) runFlags(machine string) (run []task.KV) {
 	if r.isSingleCommand() && !r.choosesSlot() {
 		run = append(run, setFlag("resources.slot", "false"))

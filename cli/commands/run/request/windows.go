@@ -23,8 +23,8 @@ func (r *Request) useSlashes() {
 // brackets.
 var withSlashes = strings.NewReplacer(`\[`, `\[`, `\]`, `\]`, `\`, "/")
 
-// powerShellAteBraces reports whether PowerShell has taken an unquoted {} for a script block, and replaced it with -encodedCommand and
-// related flags.
+// powerShellAteBraces guesses whether PowerShell has taken an unquoted {} for a script block, and replaced it with -encodedCommand and
+// related flags. It is false if the program is PowerShell itself. words must not be empty.
 func powerShellAteBraces(words []string) bool {
 	program := strings.TrimSuffix(strings.ToLower(filepath.Base(words[0])), ".exe")
 	return program != "pwsh" && program != "powershell" &&

@@ -25,7 +25,8 @@ type lookupCache struct {
 // longestName is more than any system allows for a path.
 const longestName = 32 << 10
 
-// rowPaths returns the arguments that may be paths after a row's cells are filled in.
+// rowPaths returns the arguments that may be paths after a row's cells are filled in. It returns nil if the tasks do not run in a local folder and no
+// argument can be absolute.
 func (r *Rows) rowPaths(st *task.StageSpec, row string) []string {
 	mayBeAbsolute := func(name string) bool {
 		return filepath.IsAbs(name) || strings.HasPrefix(name, "$") && strings.ContainsAny(row, `/\`)

@@ -25,7 +25,7 @@ type Coverage struct {
 	AlwaysRuns bool
 }
 
-// computeCoverage sets s.Coverage. named lists the files that the command's arguments name for all rows.
+// computeCoverage sets s.Coverage, unless the series is a Collection. named lists the files that the command's arguments name for all rows.
 func (s *Series) computeCoverage(ctx context.Context, f *syncer.Folder, named []syncer.File) {
 	if s.Collection != nil {
 		return
@@ -66,7 +66,8 @@ func (r *Rows) namedFolders() (folders []string) {
 // isRoot reports whether a path is a lone slash, which is far more often a separator or a division than an input.
 func isRoot(path string) bool { return path == filepath.Dir(path) }
 
-// absoluteNames returns the existing files and folders that an --each command names by absolute path. No job sends them, so they are untracked.
+// absoluteNames returns the existing files and folders that an --each command names by absolute path, except devices and the root. No job sends them,
+// so they are untracked.
 func (s *Series) absoluteNames() []string {
 	return slices.DeleteFunc(typed.AbsoluteNamesIn(s.Stage()), func(name string) bool {
 		_, err := os.Stat(name)

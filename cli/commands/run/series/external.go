@@ -11,8 +11,8 @@ import (
 	"lanjobs/task"
 )
 
-// externalResultFinder returns the callback for syncer.Invocation.FindExternal. It looks up the job that has delivered a file, and marks the file as
-// stale if that job had another command, another row or other inputs.
+// externalResultFinder returns the callback for syncer.Invocation.FindExternal. It reads the receipt of a delivered file, and marks the file as stale
+// if its job had another command, another row or other inputs. The callback returns nil if no receipt says how the file was made.
 func (s *Series) externalResultFinder(ctx context.Context, f *syncer.Folder) func(context.Context, syncer.Item, string, task.Sum) *syncer.ExternalResult {
 	cacheKey := sync.OnceValue(func() string {
 		if s.Collection != nil {

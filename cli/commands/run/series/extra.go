@@ -12,8 +12,8 @@ import (
 	"lanjobs/task"
 )
 
-// addExtraDigests sets the ExtraDigest of each item from its item files, leaving out the invocation's own output. An item whose files cannot be
-// listed or read gets MissingInput instead.
+// addExtraDigests sets the ExtraDigest of each item from its item files, leaving out the invocation's own output. Results of other items count only
+// as a catchUp (siblings.go). An item whose files cannot be listed or read gets MissingInput instead; the only error is the end of ctx.
 func (s *Series) addExtraDigests(ctx context.Context, f *syncer.Folder, inv *syncer.Invocation) error {
 	x := newExtraHasher(func(path string) (task.Sum, error) { return s.inputSum(ctx, f, path) })
 	former := newExtraHasher(func(path string) (task.Sum, error) { return f.Inputs.SharedSum(ctx, path) })

@@ -21,7 +21,8 @@ type InputList struct {
 	names  []string
 }
 
-// ListInputs lists the files that all items get. Call it before Invocation, which removes the invocation's own output from the outline.
+// ListInputs lists the files that all items get, so that InputList.Watch can tell which have arrived during the jobs. Call it before Invocation,
+// which removes the invocation's own output from the outline.
 func (s *Series) ListInputs() *InputList {
 	list := &InputList{series: s, names: s.sharedNames()}
 	if s.Rows != nil { // --here --files puts its files among the names
@@ -35,7 +36,7 @@ func (s *Series) ListInputs() *InputList {
 func (l *InputList) Watch(f *syncer.Folder, reload Reload) (arrived func() []string) {
 	s := l.series
 	isKnown := map[string]bool{}
-	for _, name := range slices.Concat(l.names, ownNames(s.Survey, s.Files)) {
+	for _, name := range slices.Concat(l.names, itemFileNamesIn(s.Survey, s.Files)) {
 		isKnown[name] = true
 	}
 	return func() []string {
@@ -46,7 +47,7 @@ func (l *InputList) Watch(f *syncer.Folder, reload Reload) (arrived func() []str
 		if err != nil { // a file that the invocation names is gone, and the checks of the sources and of the known inputs see that
 			return nil
 		}
-		now := slices.Concat((&Series{Outline: outline}).sharedNames(), ownNames(survey, s.Files))
+		now := slices.Concat((&Series{Outline: outline}).sharedNames(), itemFileNamesIn(survey, s.Files))
 		return slices.DeleteFunc(now, func(name string) bool {
 			return isKnown[name] || outline.Incidental[name] || typed.IsBytecode(name) || s.isWrittenByRun(f, name)
 		})
@@ -58,8 +59,8 @@ func (s *Series) sharedNames() []string {
 	return task.Map(s.sharedFiles(), func(file task.File) string { return file.Name })
 }
 
-// ownNames returns the names of the item files that survey has for items, in any order.
-func ownNames(survey jobfile.Survey, items []string) (all []string) {
+// itemFileNamesIn returns the names of the item files that survey has for items, in any order.
+func itemFileNamesIn(survey jobfile.Survey, items []string) (all []string) {
 	if survey.OwnFiles == nil {
 		return nil
 	}

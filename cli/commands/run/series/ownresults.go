@@ -58,7 +58,7 @@ func (x *inputFilter) filterLists(lists [][]syncer.File) (inputs [][]syncer.File
 	return inputs, hadOwn
 }
 
-// filterList returns files without the excluded ones. It does not change files.
+// filterList returns files without the excluded ones, and does not change files. A list of one file is kept whole, and goes to noteNamedInput.
 func (x *inputFilter) filterList(files []syncer.File) []syncer.File {
 	if len(files) == 1 {
 		x.series.noteNamedInput(files[0])
@@ -86,8 +86,8 @@ func (s *Series) noteNamedInput(file syncer.File) {
 	s.namedInputs[file.Path] = true
 }
 
-// predictedResults returns the set of result paths that are certain before any task runs. A wildcard or a result folder may also match inputs, so
-// among their matches only the item's own source counts.
+// predictedResults maps each known result path to whether it is certain before any task runs, so some values are false. A wildcard or a result folder
+// may also match inputs, so among their matches only the item's own source is certain.
 func (s *Series) predictedResults() map[string]bool {
 	patterns, _ := s.itemPatterns(s.Files)
 	hasWildcard := slices.ContainsFunc(patterns, transfer.HasOwnWildcard)

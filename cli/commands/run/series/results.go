@@ -14,7 +14,7 @@ import (
 	"lanjobs/task/text/names"
 )
 
-// ResultDir returns the deepest folder that contains all results.
+// ResultDir returns the deepest folder that contains all results, which also holds the manifest. For rows without results, it is the current folder.
 func (s *Series) ResultDir() string {
 	if s.Collection != nil {
 		return s.Collection.Dir()

@@ -77,7 +77,8 @@ func (s *Series) itemOf(name string) string {
 // JobItems converts the names that package syncer uses to the items of a job spec: row ids become row texts, and file names stay.
 func (s *Series) JobItems(names []string) []string { return task.Map(names, s.itemOf) }
 
-// IsAwaited reports whether job really contains the items that d awaits. It may not, because another cluster can have a job with the same id.
+// IsAwaited reports whether job has any of the items that d awaits and, for rows, has them at the expected shards. It may not, because
+// another cluster can have a job with the same id.
 func (s *Series) IsAwaited(job *task.Spec, d *syncer.Delivery) bool {
 	if s.Rows == nil {
 		return slices.ContainsFunc(job.Stages, func(st task.StageSpec) bool { return slices.ContainsFunc(st.Items, d.Awaits) })

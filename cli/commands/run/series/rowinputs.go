@@ -15,7 +15,8 @@ import (
 	"lanjobs/task/spec/shell"
 )
 
-// describeRows builds the syncer.Invocation for rows: the items, their results, the watched files and the cache key.
+// describeRows builds the syncer.Invocation for rows: the items, their results, the watched files and the cache key. It removes the invocation's own
+// output from s.Outline (see scanSharedInputs).
 func (s *Series) describeRows(ctx context.Context, f *syncer.Folder) (inv syncer.Invocation, err error) {
 	s.Rows.command, err = s.rowCacheKey(ctx, f, s.withoutFolderNames(), "")
 	if err != nil {
@@ -66,7 +67,7 @@ func namesWholeRow(text string) bool {
 	return strings.Count(text, "LANJOBS_ITEM") > strings.Count(text, task.ColumnPrefix)
 }
 
-// scanSharedInputs describes the files that all rows read.
+// sharedInputs describes the files that all rows read.
 type sharedInputs struct {
 	digest       string
 	newest       int64               // their latest mtime
@@ -75,8 +76,8 @@ type sharedInputs struct {
 	mayBeOutputs map[string]task.Sum // the same
 }
 
-// scanSharedInputs hashes the inputs of all rows: the files that spec sends, and those that the command's arguments name. As a side effect, it
-// removes the invocation's own output from spec, so that it is not sent.
+// scanSharedInputs hashes the inputs of all rows: the files that spec sends, and those that the command's arguments name. It also removes the
+// invocation's own output from spec, so that it is not sent, sets Rows.outFiles, and notes the inputs in the manifest.
 func (s *Series) scanSharedInputs(ctx context.Context, f *syncer.Folder, spec *task.Spec) (all sharedInputs, err error) {
 	in := syncer.Inputs{Command: s.Rows.command, Sums: map[string]task.Sum{}}
 	all.overwritable = map[string]task.Sum{}
@@ -202,6 +203,7 @@ func sentFileSum(ctx context.Context, f *syncer.Folder, file task.File, path str
 // isStateFile reports whether name is, or is inside, one of the .lanjobs-* files and folders, such as the manifests.
 func isStateFile(name string) bool { return strings.Contains("/"+name, "/.lanjobs-") }
 
+// isInResultDir is a cheap prefilter: it reports whether the job has results, and path starts with the text of ResultDir, ignoring case.
 func (s *Series) isInResultDir(path string) bool {
 	return len(s.Stage().Results) > 0 && strings.HasPrefix(syncer.Fold(path), syncer.Fold(s.ResultDir()))
 }
@@ -209,6 +211,7 @@ func (s *Series) isInResultDir(path string) bool {
 // sendsByName reports whether --files names a file literally. It is then an input, even if it is a result too.
 func (r *Rows) sendsByName(name string) bool { return namesLiterally(r.Patterns, name) }
 
+// namesLiterally reports whether one of args, once cleaned, is name. No pattern is expanded.
 func namesLiterally(args []string, name string) bool {
 	return slices.ContainsFunc(args, func(arg string) bool { return filepath.ToSlash(filepath.Clean(arg)) == name })
 }

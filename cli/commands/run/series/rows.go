@@ -68,7 +68,8 @@ func (s *Series) rowsKey(name string) string {
 	return fmt.Sprintf("rows %s %q %q %q", name, list, s.Rows.Script, s.Stage().Results)
 }
 
-// rowItems returns an item for each row, with its id and its input files. An item whose files cannot be listed has the reason in MissingInput.
+// rowItems returns an item for each row, with its id and its input files, and stores the ids in s.Rows for itemOf. An item whose files cannot be
+// listed has the reason in MissingInput.
 func (s *Series) rowItems(ctx context.Context, f *syncer.Folder) []syncer.Item {
 	r := s.Rows
 	r.ids = IDsOf(r.Columns, s.Files)

@@ -9,7 +9,8 @@ import (
 	"lanjobs/task/spec/glob"
 )
 
-// Sources returns the distinct patterns by which the invocation finds its sources, for syncer.Config.Sources.
+// Sources returns the distinct patterns by which the invocation finds its sources, for syncer.Config.Sources. A name without wildcards is widened to
+// a pattern (see splitPattern).
 func (s *Series) Sources() (all []syncer.Pattern) {
 	seen := map[syncer.Pattern]bool{}
 	add := func(pattern string) {
