@@ -23,8 +23,12 @@ import (
 	"lanjobs/cli/tests/repo"
 )
 
-// droppedField was a batch's second record of BorrowedFiles. Only releases before 0.8.0 needed it, and it lasted only as long as one item ran.
-const droppedField = "Borrowed"
+// droppedFields are no longer read. None of them lasted longer than one attempt.
+var droppedFields = []string{
+	"Borrowed", // a batch's second record of BorrowedFiles, which only releases before 0.8.0 needed
+	// What a container had guessed about lost originals. A task that is taken over from 0.13.0 still reports Unmounted and Rescued.
+	"Overwritten", "MayBeLost",
+}
 
 // Without a tag, JSON uses the name of the Go field. Other versions read such JSON: for example, an upgraded node reads the records of the
 // tasks that it takes over, and each machine reads the plan of a video.
@@ -32,7 +36,10 @@ func TestJSONFieldsOfReleasesStay(t *testing.T) {
 	today := jsonStructsOf(t, repo.Root)
 	harness.EachCommit(t, harness.Releases(t), func(t *testing.T, commit string) {
 		for _, line := range capturedLines(t, commit, "jsonfields.txt") {
-			fields := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return word == droppedField })
+			if holder, _, _ := strings.Cut(line, ":"); slices.Contains(droppedFields, holder) {
+				continue
+			}
+			fields := slices.DeleteFunc(strings.Fields(line), func(word string) bool { return slices.Contains(droppedFields, word) })
 			hasAll := func(s jsonStruct) bool {
 				return !slices.ContainsFunc(fields, func(word string) bool { return !slices.Contains(s.words, word) })
 			}
