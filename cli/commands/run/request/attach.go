@@ -50,6 +50,9 @@ func (r *Request) IsAttached() bool { return r.Attach != command.Unattached }
 // ActsAsProgram reports whether lanjobs acts as the program itself, for a caller such as make (command.AsProgram).
 func (r *Request) ActsAsProgram() bool { return r.Attach == command.AsProgram }
 
+// AsksForQuiet reports whether the invocation has --quiet. The screen cannot tell, because a request that acts as its program is quiet anyway.
+func (r *Request) AsksForQuiet() bool { return r.invocation.flagValues().isOn("quiet") }
+
 // StartsOnce reports whether the job gets on_stop: fail, so that an interrupted task is not restarted. A program with checkpoints is meant
 // to restart.
 func (r *Request) StartsOnce() bool {
