@@ -40,6 +40,9 @@ type Spec struct {
 	FromRun bool `json:"from_run,omitempty"`
 	// StartsNoFollowers says that the job's success starts no schedule that has its name in "after". A typed --sync sets it.
 	StartsNoFollowers bool `json:"starts_no_followers,omitempty"`
+	// KeepsResults says that the job has results, and that its file has no retain. It then outlives Retain until its results have been
+	// downloaded. Of the runs of a schedule, only the newest success does.
+	KeepsResults bool `json:"keeps_results,omitempty"`
 	// Recipe names the recipe that Source is. It is set only for a job with an idempotency key (package given).
 	Recipe string `json:"recipe,omitempty"`
 

@@ -3,10 +3,10 @@ package task
 import "strings"
 
 // Person is who has probably submitted a job. It is a guess, because sudo records the owner of the node, and people may share an account. So
-// it only breaks ties, warns and asks briefly.
+// it only breaks ties, and refuses a name that may mean other work than the caller thinks. An id always works.
 type Person string
 
-// Anybody stands for all callers without an account, such as browsers. They share one turn, and cause no warning.
+// Anybody stands for all callers without an account, such as browsers. They share one turn, and their jobs belong to everybody.
 const Anybody Person = ""
 
 // PersonOf returns the person in a name of the audit log, such as anna for "anna@laptop (c1f3)".

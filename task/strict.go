@@ -15,7 +15,7 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
-	return s.StartsNoFollowers || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
+	return s.StartsNoFollowers || s.KeepsResults || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
 		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsFiles || len(st.LiteralFiles) > 0
 	})
 }
@@ -31,6 +31,7 @@ func (s *Spec) Lenient() *Spec {
 	out := *s.withoutEmptyFolders()
 	out.Displaced = nil
 	out.StartsNoFollowers = false
+	out.KeepsResults = false
 	out.Stages = Map(out.Stages, func(st StageSpec) StageSpec {
 		st.Strict = false
 		st.KeepsWritten = false
@@ -69,6 +70,6 @@ func LenientWarning(level int, heldBackBy []string) string {
 	if len(heldBackBy) > 0 {
 		who = strings.Join(heldBackBy, ", ")
 	}
-	return fmt.Sprintf("new jobs get the defaults of lanjobs %s, which let some failures pass, until you upgrade %s. See: %s",
+	return fmt.Sprintf("new jobs get the defaults of lanjobs %s, which let some failures pass and unfetched results expire, until you upgrade %s. See: %s",
 		OldestRelease, who, paste.Command("lanjobs help upgrade"))
 }
