@@ -3,6 +3,7 @@ package task
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"reflect"
 	"slices"
 	"strings"
@@ -43,6 +44,8 @@ type Spec struct {
 	// KeepsResults says that the job has results, and that its file has no retain. It then outlives Retain until its results have been
 	// downloaded. Of the runs of a schedule, only the newest success does.
 	KeepsResults bool `json:"keeps_results,omitempty"`
+	// Umask is that of the caller of a typed command, if it hides files from others. The tasks get it in addition to their node's.
+	Umask fs.FileMode `json:"umask,omitempty"`
 	// Recipe names the recipe that Source is. It is set only for a job with an idempotency key (package given).
 	Recipe string `json:"recipe,omitempty"`
 

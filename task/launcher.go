@@ -14,6 +14,7 @@ const (
 	CountsKey   = "files"    // FileCounts as JSON
 	WaitingKey  = "waiting"  // a list of WaitingFile as JSON; absent if no file waits
 	ReplacedKey = "replaced" // ReplacedFiles as JSON; absent if no file is kept
+	SecretsKey  = "secrets"  // present from the moment before the launcher submits a job that has secrets
 )
 
 // Parent names the attempt of a launcher that has submitted a job.

@@ -15,7 +15,7 @@ var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, U
 
 // IsStrict reports whether a job has the strict defaults.
 func (s *Spec) IsStrict() bool {
-	return s.StartsNoFollowers || s.KeepsResults || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
+	return s.StartsNoFollowers || s.KeepsResults || s.Umask != 0 || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
 		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsFiles || len(st.LiteralFiles) > 0
 	})
 }
@@ -30,6 +30,7 @@ type LenientTerms struct {
 func (s *Spec) Lenient() *Spec {
 	out := *s.withoutEmptyFolders()
 	out.Displaced = nil
+	out.Umask = 0
 	out.StartsNoFollowers = false
 	out.KeepsResults = false
 	out.Stages = Map(out.Stages, func(st StageSpec) StageSpec {
@@ -53,9 +54,13 @@ func (s *Spec) FitLevel(level int, heldBackBy []string) (warning string) {
 		return ""
 	}
 	warning = LenientWarning(level, heldBackBy)
-	if warning != "" {
-		*s = *s.Lenient()
+	if warning == "" {
+		return ""
 	}
+	if s.Umask != 0 {
+		warning = fmt.Sprintf("others may be able to read this job's files, because it gets the umask of its machines instead of %03o: %s", s.Umask, warning)
+	}
+	*s = *s.Lenient()
 	return warning
 }
 
