@@ -14,7 +14,7 @@ const (
 	MethodHave       Method = "files.have"      // asks a member which files it stores
 	MethodFind       Method = "files.find"      // asks the leader to search all members for files
 	MethodKeep       Method = "files.keep"      // asks a member to download files and respond when they are on its disk
-	MethodOriginal   Method = "files.original"  // asks the submitting machine for an input file's size and modification time
+	MethodOriginal   Method = "files.original"  // asks the submitting machine for an input file's size and modification time, and for a small one's content
 )
 
 // FileInputsRequest asks for the files of an attempt.
@@ -138,10 +138,20 @@ type FindReply struct {
 type OriginalRequest struct {
 	Offer task.Sum
 	Name  string
+	UpTo  int64 `codec:",omitempty" json:"-"` // the size up to which the caller wants the content in the reply
 }
 
-// OriginalReply has the size and modification time of an input file, which reveal whether the file has changed.
-type OriginalReply struct{ Size, Modified int64 }
+// OriginalVersion has the size and modification time of an input file, which reveal whether the file has changed.
+type OriginalVersion struct{ Size, Modified int64 }
+
+// OriginalReply describes an input file. A small file may come with it, which saves a download.
+type OriginalReply struct {
+	OriginalVersion
+	Content []byte `codec:",omitempty"`
+}
+
+// HasContent reports whether the reply has the whole file.
+func (r *OriginalReply) HasContent() bool { return int64(len(r.Content)) == r.Size }
 
 // KeepRequest asks a member to store a copy of files.
 type KeepRequest struct {

@@ -127,7 +127,7 @@ func TestUnservedProtocolIsRefused(t *testing.T) {
 
 // Removing a node closes its connections of every protocol, in both directions.
 func TestRemovedNodeIsDisconnectedImmediately(t *testing.T) {
-	for _, alpn := range []string{transport.ALPNRaft, transport.ALPNGossip, transport.ALPNRPC} {
+	for _, alpn := range []string{transport.ALPNRaft, transport.ALPNGossip, transport.ALPNRPC, transport.ALPNFiles} {
 		t.Run(alpn, func(t *testing.T) { removedIsPutOut(t, alpn) })
 	}
 }

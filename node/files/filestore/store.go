@@ -44,6 +44,7 @@ type Store struct {
 	opened   time.Duration // by Clock.Awake
 	noted    LedgerTime    // when the orphans were last noted; only Expire uses it
 	advanced time.Duration // when Expire last made the leader write an entry
+	syncs    fsync.Shared
 
 	mu      sync.Mutex
 	entries map[task.Sum]*entry
@@ -276,5 +277,7 @@ func (s *Store) List() (files []task.File) {
 	return files
 }
 
-// Sync syncs the store's directory, so that newly added files survive a power cut.
-func (s *Store) Sync() error { return fsync.Dir(s.cfg.Dir) }
+// Sync syncs the store's directory, so that newly added files survive a power cut. Concurrent callers share a sync.
+func (s *Store) Sync() error {
+	return s.syncs.Do(func() error { return fsync.Dir(s.cfg.Dir) })
+}

@@ -50,7 +50,7 @@ type fetcher struct {
 	*cluster
 	store  *filestore.Store
 	sender *sender
-	web    *http.Transport
+	web    *connections
 	slots  chan struct{}       // semaphore that limits concurrent large downloads; further downloads wait
 	extra  *semaphore.Weighted // see maxExtraBundles
 	memory *memory
@@ -205,13 +205,21 @@ func (f *fetcher) download(ctx context.Context, id task.NodeID, files []task.Fil
 // fetchOriginal downloads an input file from the machine on which the job was submitted. The file goes to path instead of the store, because
 // only one shard needs it. fetchOriginal returns the original's date, for task.File.Modified.
 func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.File, path string, m *meter) (modified int64, err error) {
-	o := &fileRequest{Original: &transport.OriginalRequest{Offer: home.Offer, Name: file.Name}}
+	o := &fileRequest{Original: &transport.OriginalRequest{Offer: home.Offer, Name: file.Name, UpTo: smallInput}}
 	err = f.retry(ctx, m, func(round) error {
-		now, err := f.versionAt(ctx, home.Node, o.Original)
+		reply, err := f.askHome(ctx, home.Node, o.Original, m)
 		if err != nil {
 			return err
 		}
+		now := reply.OriginalVersion
 		o.Version = cmp.Or(o.Version, now)
+		if now == o.Version && reply.HasContent() {
+			m.arrived(file)
+			if err := f.store.MakeRoom(ctx, now.Size); err != nil {
+				return err
+			}
+			return writeNew(path, reply.Content)
+		}
 		file.Size, file.Sum = o.Version.Size, filestore.SumOfText(fmt.Sprint(home, file.Name, o.Version))
 		in, err := f.store.Begin(file.Sum)
 		if err != nil {
@@ -219,7 +227,6 @@ func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.F
 		}
 		defer f.closeFile(in, file.Sum)
 		if home.Node != f.Self {
-			m.remote.Store(true)
 			m.await(file)
 		}
 		if now != o.Version {
@@ -252,16 +259,23 @@ func (f *fetcher) fetchOriginal(ctx context.Context, home task.Home, file task.F
 // errUnreadable means that the machine on which a job was submitted is reachable, but cannot read one of the job's input files.
 var errUnreadable = errors.New("cannot be read")
 
-func (f *fetcher) versionAt(ctx context.Context, home task.NodeID, q *transport.OriginalRequest) (version transport.OriginalReply, err error) {
-	ctx, cancel := transport.WithTimeout(ctx, f.Clock, askTimeout)
+// askHome asks the machine on which a job was submitted about an original.
+func (f *fetcher) askHome(ctx context.Context, home task.NodeID, q *transport.OriginalRequest, m *meter) (*transport.OriginalReply, error) {
+	ctx, cancel := transport.WithStallTimeout(ctx, f.Clock, askTimeout)
 	defer cancel()
-	switch err := f.Caller.Call(ctx, home, transport.MethodOriginal, q, &version); {
+	var reply transport.OriginalReply
+	switch err := f.Caller.Call(ctx, home, transport.MethodOriginal, q, &reply); {
 	case errors.Is(err, task.ErrNoLeader):
-		return version, withSilent(errUnavailable, home)
+		return nil, withSilent(errUnavailable, home)
 	case err != nil:
-		return version, fmt.Errorf("%w on %s: %v", errUnreadable, f.Name(home), err)
+		return nil, fmt.Errorf("%w on %s: %v", errUnreadable, f.Name(home), err)
 	}
-	return version, nil
+	if home != f.Self {
+		m.remote.Store(true)
+		m.received.Add(int64(len(reply.Content)))
+		f.received.add(len(reply.Content))
+	}
+	return &reply, nil
 }
 
 // stream is the response body of a download. Each read updates the progress meter and resets the stall timer.
@@ -329,11 +343,7 @@ func (f *fetcher) post(ctx context.Context, id task.NodeID, o *fileRequest) (io.
 		}(*o)
 		return r, nil
 	}
-	req, err := transport.NewRequest(ctx, http.MethodPost, "http://"+string(id)+"/", o)
-	if err != nil {
-		return nil, err
-	}
-	resp, err := f.web.RoundTrip(req)
+	resp, err := f.web.post(ctx, id, o)
 	if err != nil {
 		return nil, withSilent(err, id)
 	}

@@ -164,6 +164,11 @@ func (h *held) copyTo(ctx context.Context, store *filestore.Store, f task.File, 
 	if data == nil {
 		return store.CopyTo(ctx, f, path)
 	}
+	return writeNew(path, data)
+}
+
+// writeNew creates a file with a content. If that fails, it leaves no file.
+func writeNew(path string, data []byte) error {
 	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL|filestore.PlainFile, 0o600)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -128,16 +129,16 @@ func accessHint(err error) string {
 }
 
 // open opens a local input file for another machine, after checking that the owner has submitted that file.
-func (o *offers) open(q *transport.OriginalRequest) (*os.File, transport.OriginalReply, error) {
+func (o *offers) open(q *transport.OriginalRequest) (*os.File, transport.OriginalVersion, error) {
 	if list := o.load(q.Offer); list != nil {
 		if _, listed := slices.BinarySearch(list.names, q.Name); listed {
 			return openOriginal(list.dir, q.Name)
 		}
 	}
-	return nil, transport.OriginalReply{}, task.NewProblem(task.ErrNotAllowed, "the file was not submitted on that machine; submit the job file again", "")
+	return nil, transport.OriginalVersion{}, task.NewProblem(task.ErrNotAllowed, "the file was not submitted on that machine; submit the job file again", "")
 }
 
-func openOriginal(dir, name string) (file *os.File, version transport.OriginalReply, err error) {
+func openOriginal(dir, name string) (file *os.File, version transport.OriginalVersion, err error) {
 	// Without O_NONBLOCK, opening a named pipe would wait for ever.
 	if file, err = os.OpenFile(filepath.Join(dir, name), os.O_RDONLY|syscall.O_NONBLOCK, 0); err != nil {
 		return nil, version, err
@@ -148,7 +149,7 @@ func openOriginal(dir, name string) (file *os.File, version transport.OriginalRe
 	return file, version, nil
 }
 
-func versionOf(file *os.File) (version transport.OriginalReply, err error) {
+func versionOf(file *os.File) (version transport.OriginalVersion, err error) {
 	info, err := file.Stat()
 	if err != nil {
 		return version, err
@@ -156,24 +157,49 @@ func versionOf(file *os.File) (version transport.OriginalReply, err error) {
 	if !info.Mode().IsRegular() {
 		return version, fmt.Errorf("%s is not a regular file", file.Name())
 	}
-	return transport.OriginalReply{Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
+	return transport.OriginalVersion{Size: info.Size(), Modified: info.ModTime().UnixNano()}, nil
 }
 
-// answer returns the size and modification time of a submitted input file. It opens the file in a separate goroutine, because the file may be
-// on a hanging network share.
-func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.OriginalRequest) (*transport.OriginalReply, error) {
+// describe returns the version of a submitted input file, and its content if it has at most upTo bytes. A file that cannot be read whole
+// and unchanged is left to a download, which says what is wrong.
+func (o *offers) describe(q *transport.OriginalRequest, upTo int64) (*transport.OriginalReply, error) {
+	file, version, err := o.open(q)
+	if err != nil {
+		return nil, err
+	}
+	reply := &transport.OriginalReply{OriginalVersion: version}
+	if version.Size <= upTo {
+		content := make([]byte, version.Size)
+		if _, err := io.ReadFull(file, content); err == nil && hasVersion(file, version) {
+			reply.Content = content
+		}
+	}
+	return reply, file.Close()
+}
+
+func hasVersion(file *os.File, version transport.OriginalVersion) bool {
+	now, err := versionOf(file)
+	return err == nil && now == version
+}
+
+// answer describes a submitted input file. It opens the file in a separate goroutine, because the file may be on a hanging network share.
+func (o *offers) answer(ctx context.Context, from task.NodeID, q *transport.OriginalRequest) (*transport.OriginalReply, error) {
 	select {
 	case o.opening <- struct{}{}:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-	var version transport.OriginalReply
+	upTo := min(q.UpTo, smallInput)
+	if o.Rate > 0 && from != o.Self { // only the sender keeps to the limit
+		upTo = 0
+	}
+	var reply *transport.OriginalReply
 	done := make(chan error, 1)
 	go func() {
-		file, found, err := o.open(q)
-		if err == nil {
-			version, err = found, file.Close()
-		} else if program, _ := os.Executable(); errors.Is(err, syscall.EPERM) {
+		var err error
+		reply, err = o.describe(q, upTo)
+		if errors.Is(err, syscall.EPERM) {
+			program, _ := os.Executable()
 			err = errors.New(macos.ExplainProtected(runtime.GOOS, program, err.Error(), ""))
 		}
 		<-o.opening
@@ -181,7 +207,7 @@ func (o *offers) answer(ctx context.Context, _ task.NodeID, q *transport.Origina
 	}()
 	select {
 	case err := <-done:
-		return &version, err
+		return reply, err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

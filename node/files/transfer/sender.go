@@ -5,10 +5,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"strconv"
 	"sync"
 	"time"
 
@@ -34,7 +36,7 @@ const (
 type fileRequest struct {
 	Pieces   []piece
 	Original *transport.OriginalRequest // if set, read one input file from the submitter's folder instead of the file store
-	Version  transport.OriginalReply    // the expected size and modification time of the submitter's file
+	Version  transport.OriginalVersion  // the expected size and modification time of the submitter's file
 	Now      bool                       // skip the queue of large transfers, because a user is waiting
 }
 
@@ -49,6 +51,13 @@ func (q *fileRequest) size() (n int64) {
 		n += p.Size - p.From
 	}
 	return n
+}
+
+func (q *fileRequest) responseSize() int64 {
+	if q.Original != nil {
+		return q.size() + int64(hex.EncodedLen(sha256.Size))
+	}
+	return q.size()
 }
 
 var (
@@ -92,6 +101,8 @@ func (s *sender) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		context.AfterFunc(ctx, func() { s.leave(out) }) // free the transfer slot even if reading the file hangs
 	}
+	// With a length, the receiver sees the end of the response with its last byte, and can keep the connection.
+	w.Header().Set("Content-Length", strconv.FormatInt(q.responseSize(), 10))
 	defer s.sent.begin()()
 	defer transport.StopWriting(ctx, w)()
 	err := s.send(ctx, &q, writerFunc(func(b []byte) (int, error) {
@@ -198,7 +209,7 @@ func (s *sender) sendOriginal(ctx context.Context, q *fileRequest, w io.Writer) 
 	if err := filestore.CopyN(ctx, io.MultiWriter(w, hash), file, p.Size-p.From); err != nil {
 		return err
 	}
-	if now, err := versionOf(file); err != nil || now != q.Version {
+	if !hasVersion(file, q.Version) {
 		return errChanged
 	}
 	_, err = io.WriteString(w, string(filestore.SumOf(hash)))

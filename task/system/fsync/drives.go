@@ -34,7 +34,7 @@ type drives struct {
 	byID  sync.Map // uint64 to *drive
 }
 
-type drive struct{ barriers, flushes shared }
+type drive struct{ barriers, flushes Shared }
 
 func (d *drives) of(file *os.File) (*drive, error) {
 	id, err := d.calls.Drive(file)
@@ -53,7 +53,7 @@ func (d *drives) order(files []*os.File) error {
 	if err != nil {
 		return err
 	}
-	return on.barriers.do(func() error { return d.calls.Barrier(files[0]) })
+	return on.barriers.Do(func() error { return d.calls.Barrier(files[0]) })
 }
 
 func (d *drives) flush(file *os.File) error {
@@ -64,7 +64,7 @@ func (d *drives) flush(file *os.File) error {
 	if err != nil {
 		return err
 	}
-	return on.flushes.do(func() error { return d.calls.Flush(file) })
+	return on.flushes.Do(func() error { return d.calls.Flush(file) })
 }
 
 // flushDirs goes on after an error, because a caller may accept that one of the folders cannot be synced.
@@ -86,25 +86,25 @@ func (d *drives) flushDirs(dirs []string) error {
 		}
 	}
 	for on, dir := range first {
-		errs = append(errs, on.flushes.do(func() error { return d.calls.Flush(dir) }))
+		errs = append(errs, on.flushes.Do(func() error { return d.calls.Flush(dir) }))
 		_ = dir.Close() // it was only read
 	}
 	return errors.Join(errs...)
 }
 
-// shared lets the callers that wait for a drive share one call.
-type shared struct {
+// Shared lets the callers that wait for a drive share one call. The zero value is ready for use.
+type Shared struct {
 	begun atomic.Uint64 // the number of the last call that has begun
 
 	mu        sync.Mutex // held during a call
 	succeeded uint64     // the number of the last call that has succeeded
 }
 
-// do makes a call, unless another one begins and succeeds while do waits. One that had already begun does not count: it may have missed
+// Do makes a call, unless another one begins and succeeds while Do waits. One that had already begun does not count: it may have missed
 // what this caller has sent.
-func (s *shared) do(call func() error) error { return s.doAfter(s.begun.Load(), call) }
+func (s *Shared) Do(call func() error) error { return s.doAfter(s.begun.Load(), call) }
 
-func (s *shared) doAfter(tooEarly uint64, call func() error) error {
+func (s *Shared) doAfter(tooEarly uint64, call func() error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.succeeded > tooEarly {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOnlyACallThatBeganLaterAndSucceededIsShared(t *testing.T) {
-	var s shared
+	var s Shared
 	var arrivedDuring uint64
 	calls := 0
 	call := func() error {
@@ -18,7 +18,7 @@ func TestOnlyACallThatBeganLaterAndSucceededIsShared(t *testing.T) {
 		arrivedDuring = s.begun.Load()
 		return nil
 	}
-	if err := s.do(call); err != nil {
+	if err := s.Do(call); err != nil {
 		t.Fatal(err)
 	}
 	waiting := arrivedDuring // three callers have arrived during the first call
