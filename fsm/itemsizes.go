@@ -114,6 +114,17 @@ func (j *Job) OwnBytes(stage, shard int) int64 {
 	return before[r.End] - before[r.Start]
 }
 
+// SmallFiles is how many bytes of inputs, and how many of results, a shard may have to be handed out ahead of time.
+const SmallFiles = 256 << 10
+
+// HasSmallInputs reports whether the input files of a shard are within SmallFiles. Each submitted file counts as a block of the disk at least.
+func (j *Job) HasSmallInputs(stage, shard int) bool {
+	spec := &j.Spec.Stages[stage]
+	count := len(j.Spec.Files) + len(spec.Files) + len(spec.FilesAt(shard))
+	size := j.Stages[stage].SharedBytes() + j.OwnBytes(stage, shard)
+	return max(size, int64(count)*sizeStep) <= SmallFiles
+}
+
 // SizeOf returns the size of a shard relative to the others of its stage: its weight, or else the bytes of its files, or else the length of its
 // range. It is at least 1.
 func (j *Job) SizeOf(stage, shard int) int64 {

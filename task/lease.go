@@ -152,6 +152,8 @@ type Assignment struct {
 	NoSlot bool `json:",omitempty"`
 	// Round names the job between two retries by a user, who may have pushed a new image. It is set if the stage has an image.
 	Round string `json:",omitempty"`
+	// SmallInputs says that the shard's files travel, and that fetching them in vain costs little. The spec lacks the sizes of results.
+	SmallInputs bool `json:",omitempty"`
 }
 
 // Tolerance says how the files of a machine may differ from the preferred ones.

@@ -88,12 +88,16 @@ func NoSlot() Outcome {
 // MaxAhead returns how many shards may wait on a machine for a slot.
 func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }
 
-// MayWait reports whether the shards of a stage can be handed out ahead of time, as far as the job says.
-func (s *Spec) MayWait(st *StageSpec) bool {
+// AheadWithFiles is the feature by which shards with small files wait in the slot queue too. Only their own machine needs it.
+var AheadWithFiles = Feature{Level: 16}
+
+// MayWait reports whether the shards of a stage can be handed out ahead of time, as far as the job says. Their files must also be small
+// (Assignment.SmallInputs).
+func (st *StageSpec) MayWait() bool {
 	unlimited := st.Parallelism == 0 && st.PerMachine == 0 && st.Resources == Resources{}
 	// A lost machine repeats what it has not reported, and takes a lease from each shard that waited.
 	repeatable := st.ShardKey == "" && !st.Success.FailFast && st.Retry.LeaseLosses >= DefaultRetry().LeaseLosses && !st.StartsOnce()
-	// The run time says nothing about files and containers. The other kinds of shards have an order or a machine of their own.
-	plain := !s.Travels(st) && st.Image == "" && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0 && st.WeightColumn == ""
+	// The run time says nothing about checkpoint files and containers. The other kinds of shards have an order or a machine of their own.
+	plain := len(st.CheckpointFiles) == 0 && st.Image == "" && !st.Broadcast && len(st.Weights)+len(st.Prefer) == 0 && st.WeightColumn == ""
 	return unlimited && repeatable && plain
 }

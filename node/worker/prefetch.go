@@ -51,5 +51,8 @@ func (a *attempt) mayEnqueue(spec *task.Spec) bool {
 	if spec == nil || !a.hasStageIn(spec) || spec.Stages[a.Stage].LeaveRunning { // such a task has a guard of its own
 		return false
 	}
-	return a.Attempt == 1 && !a.MustRenew && a.firstRenewalDelay() >= maxQueued+giveBackTime && spec.MayWait(&spec.Stages[a.Stage])
+	stage := &spec.Stages[a.Stage]
+	needsNoRenewal := !a.MustRenew && a.firstRenewalDelay() >= maxQueued+giveBackTime
+	isQuickToPrepare := a.SmallInputs || !spec.Travels(stage)
+	return a.Attempt == 1 && needsNoRenewal && isQuickToPrepare && stage.MayWait()
 }

@@ -179,7 +179,7 @@ func (r *Runner) retireSingle(l *link) {
 }
 
 // guardFor returns the connection to the guard process that is to run a command. One that may leave programs running gets its own.
-func (r *Runner) guardFor(what *guard.Launch, seen diskCache) (*link, error) {
+func (r *Runner) guardFor(what *guard.Launch, seen *diskCache) (*link, error) {
 	if !what.LeaveRunning {
 		return r.guard(seen)
 	}
@@ -192,7 +192,7 @@ func (r *Runner) guardFor(what *guard.Launch, seen diskCache) (*link, error) {
 
 // guard returns the connection to the guard process of the current lanjobs binary, and starts that process if necessary. If the
 // start fails, for example during an update, it falls back to a running guard of an older binary.
-func (r *Runner) guard(seen diskCache) (*link, error) {
+func (r *Runner) guard(seen *diskCache) (*link, error) {
 	r.guards.starting.Lock()
 	defer r.guards.starting.Unlock()
 	found, _ := seen.ask("build", func() ([]byte, error) { return []byte(r.guards.build()), nil })

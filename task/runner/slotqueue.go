@@ -2,6 +2,9 @@ package runner
 
 import (
 	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
@@ -20,35 +23,61 @@ type preparation struct {
 	begin   func() error
 }
 
-// prepareInOrder prepares attempts for the slot queue one by one, because they would only wait for each other in the same folders. If one hangs
-// on a network share, those behind it are given back.
-func (r *Runner) prepareInOrder(ctx context.Context, all []preparation) {
-	seen := diskCache{}
-	for i, p := range all {
-		switch {
-		case ctx.Err() != nil:
-			return
-		case i > 0 && r.clock.Boot() >= p.attempt.turn.Until:
-			r.end(p.attempt, &guard.Exit{NoSlot: true})
-		default:
+// prepareInOrder prepares attempts for the slot queue, so many at a time. If they hang on a network share, those behind them are given back.
+func (r *Runner) prepareInOrder(ctx context.Context, all []preparation, atOnce int) {
+	seen := &diskCache{}
+	var taken atomic.Int64
+	prepareRest := func() {
+		for i := taken.Add(1) - 1; i < int64(len(all)) && ctx.Err() == nil; i = taken.Add(1) - 1 {
+			p := all[i]
+			if i > 0 && r.clock.Boot() >= p.attempt.turn.Until {
+				r.end(p.attempt, &guard.Exit{NoSlot: true})
+				continue
+			}
 			p.attempt.record.diskCache = seen
 			r.beginOrEnd(p)
 		}
 	}
+	var helpers sync.WaitGroup
+	for range min(atOnce, len(all)) - 1 {
+		helpers.Go(prepareRest)
+	}
+	prepareRest()
+	helpers.Wait()
+}
+
+// errNoSlot gives back an attempt of the slot queue whose files have not arrived in time.
+var errNoSlot = errors.New("the input files have not arrived in time")
+
+// fetchInTime downloads the input files of an attempt. One for the slot queue may not take longer than it may wait.
+func (pr *preparer) fetchInTime(ctx context.Context, rec *record) error {
+	if rec.Enqueued {
+		var cancel func()
+		ctx, cancel = context.WithTimeoutCause(ctx, rec.waitsUntil.Sub(pr.cfg.Clock.Boot()), errNoSlot)
+		defer cancel()
+	}
+	err := pr.cfg.Carrier.Fetch(ctx, rec.Workspace)
+	if err != nil && context.Cause(ctx) == errNoSlot {
+		return errNoSlot
+	}
+	return err
 }
 
 // diskCache remembers what the preparation of one group of attempts has found on the disk, such as the place of a program. They would all find
 // the same within a few milliseconds.
-type diskCache map[string][]byte
+type diskCache struct{ answers sync.Map }
 
 // ask returns the earlier result of an operation, or else performs it. Errors are not remembered. c may be nil.
-func (c diskCache) ask(what string, access func() ([]byte, error)) ([]byte, error) {
-	if data, ok := c[what]; ok {
-		return data, nil
+func (c *diskCache) ask(what string, access func() ([]byte, error)) ([]byte, error) {
+	if c == nil {
+		return access()
+	}
+	if data, ok := c.answers.Load(what); ok {
+		return data.([]byte), nil
 	}
 	data, err := access()
-	if err == nil && c != nil {
-		c[what] = data
+	if err == nil {
+		c.answers.Store(what, data)
 	}
 	return data, err
 }

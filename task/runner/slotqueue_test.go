@@ -3,6 +3,7 @@
 package runner
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/runner/workspace"
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -131,4 +133,42 @@ func TestSlotQueueGoesOnAfterARestartOfTheNode(t *testing.T) {
 	if b.exit(next); b.log(next, "stdout") != "next\n" {
 		t.Errorf("the output is %q", b.log(next, "stdout"))
 	}
+}
+
+// newRunnerWithSilentSource returns a runner whose downloads hang until they are cancelled. Each announces itself.
+func newRunnerWithSilentSource(t *testing.T) (*testRunner, <-chan string) {
+	dirs := make(chan string, 2)
+	hang := func(ctx context.Context, w *workspace.Workspace) error {
+		dirs <- w.Dir
+		<-ctx.Done()
+		return workspace.End(task.EndNoFile, task.Minute, "no answer")
+	}
+	return newTestRunner(t, func(c *Config) { c.Carrier = &carrier{fetch: hang} }), dirs
+}
+
+func TestDownloadsForTheSlotQueueRunInParallelAndDelayNoOtherTask(t *testing.T) {
+	tier.Medium(t)
+	b, dirs := newRunnerWithSilentSource(t)
+	first := b.enqueue(leaving("out", "touch out"), 2, time.Hour)
+	<-dirs
+	b.enqueue(leaving("out", "touch out"), 2, time.Hour)
+	b.enqueue(leaving("out", "touch out"), 2, time.Hour)
+	b.r.Stop(first, task.StopCancel, 0)
+	<-dirs
+	<-dirs
+	if e := b.exit(b.enqueue(command("true"), 2, time.Hour)); e.Outcome.End != task.EndExited {
+		t.Errorf("the task without files has ended with %+v, want a success", e.Outcome)
+	}
+}
+
+func TestAttemptWhoseFilesComeTooLateIsGivenBack(t *testing.T) {
+	tier.Medium(t)
+	b, dirs := newRunnerWithSilentSource(t)
+	x := b.enqueue(leaving("out", "touch out"), 1, 50*time.Millisecond)
+	if e := b.exit(x); !e.NoSlot || !e.NotBegun || e.Outcome != task.NoSlot() || e.Unsaved != nil {
+		t.Errorf("the exit is %+v, want one that costs no attempt", e)
+	}
+	b.r.Forget(x)
+	dir := <-dirs
+	b.until("the folder is gone", func() bool { return !exists(dir) })
 }

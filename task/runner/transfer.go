@@ -40,7 +40,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Reports = resultPatterns(s.Stage.Reports, s)
 	w.CheckpointFiles = resultPatterns(s.Stage.CheckpointFiles, s)
 	w.HasCheckpoint = rec.Assignment.Checkpoint != nil
-	if err := pr.cfg.Carrier.Fetch(ctx, w); err != nil {
+	if err := pr.fetchInTime(ctx, rec); err != nil {
 		return err
 	}
 	if len(s.Stage.Command) > 0 {

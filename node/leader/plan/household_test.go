@@ -64,6 +64,7 @@ type process struct {
 	work, bytes           float64 // what is left
 	run, cpu, concurrency float64 // seconds so far; concurrency is weighted with the number of tasks
 	fetch                 task.Transfer
+	queued                bool // it was prefetched, and waits for its turn to download or to run
 }
 
 type start struct {
@@ -257,7 +258,7 @@ func (h *household) reportsOf(c *computer) (reports []task.Report) {
 }
 
 func (p *process) threads() float64 {
-	if p.bytes > 0 || p.chore.waits {
+	if p.bytes > 0 || p.chore.waits || p.queued {
 		return 0
 	}
 	return max(p.chore.threads, 1)
@@ -287,7 +288,7 @@ func (c *computer) shareOf(p *process, cores float64) float64 {
 
 func (c *computer) fetching() (n float64) {
 	for _, p := range c.tasks {
-		if p.bytes > 0 {
+		if p.bytes > 0 && !p.queued {
 			n++
 		}
 	}
@@ -305,10 +306,23 @@ func (c *computer) rateOf(p *process) float64 {
 	return c.coresFor(p) / c.slowness
 }
 
+// takeTurns returns the tasks that download or run. Each slot allows one of either.
+func (c *computer) takeTurns() (active []*process) {
+	byPhase := map[bool]int{}
+	for _, p := range c.tasks {
+		byPhase[p.bytes > 0]++
+		p.queued = byPhase[p.bytes > 0] > c.slots && !p.lease.NoSlot
+		if !p.queued {
+			active = append(active, p)
+		}
+	}
+	return active
+}
+
 // advance lets time pass until a task or a download ends, but no longer than step.
 func (h *household) advance(step task.Millis) {
 	for _, c := range h.computers {
-		for _, p := range c.tasks {
+		for _, p := range c.takeTurns() {
 			step = min(step, task.Millis(math.Ceil(1000*cmp.Or(p.bytes, p.work)/c.rateOf(p))))
 			if p.bytes > 0 {
 				step = min(step, task.Second/2)
@@ -317,8 +331,9 @@ func (h *household) advance(step task.Millis) {
 	}
 	h.now += step
 	for _, c := range h.computers {
-		rates, cores, concurrency := task.Map(c.tasks, c.rateOf), task.Map(c.tasks, c.busyThreads), float64(len(c.tasks))-c.fetching()
-		for i, p := range c.tasks {
+		active := c.takeTurns()
+		rates, cores, concurrency := task.Map(active, c.rateOf), task.Map(active, c.busyThreads), float64(len(active))-c.fetching()
+		for i, p := range active {
 			done := rates[i] * step.Seconds()
 			if p.bytes > 0 {
 				p.bytes = max(p.bytes-done, 0)

@@ -21,7 +21,8 @@ func (c *Codec) assignment(a *task.Assignment) {
 	c.Fields(&a.Range, &a.Vars)
 
 	// Empty fields at the end are left out, so each field is written if it or a later one is set.
-	hasTolerance := a.Tolerance != (task.Tolerance{}) || a.NoSlot || a.Round != ""
+	hasRound := a.Round != "" || a.SmallInputs
+	hasTolerance := a.Tolerance != (task.Tolerance{}) || a.NoSlot || hasRound
 	withAfter := c.Reading || hasTolerance || a.After != ""
 	withGPUs := withAfter || len(a.GPUs) > 0
 	withItems := withGPUs || len(a.Items) > 0
@@ -37,8 +38,11 @@ func (c *Codec) assignment(a *task.Assignment) {
 	if c.readsMore() || hasTolerance {
 		c.Fields(&a.Tolerance, &a.NoSlot)
 	}
-	if c.readsMore() || a.Round != "" {
+	if c.readsMore() || hasRound {
 		text(c, &a.Round)
+	}
+	if c.readsMore() || a.SmallInputs {
+		c.Fields(&a.SmallInputs)
 	}
 }
 
