@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"fmt"
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/terminal/report"
@@ -14,11 +15,12 @@ import (
 // results are delivered. A follower that moves the sources away would take those that are not done. So no such job starts followers:
 // only the launcher of a schedule does, once all items are up to date.
 
-// holdBackFollowers marks r.spec so that its job starts no followers, and warns of each follower before the first job. It does nothing in a
-// scheduled run or on an embedded node.
+// holdBackFollowers marks r.spec so that its job starts no followers. Before the first job, it warns of each follower. In a scheduled run, where
+// nobody reads a warning, it returns an error instead.
 func (r *syncRunner) holdBackFollowers(ctx context.Context) error {
 	e, name := r.executor, r.series.Outline.Name
-	if e.launcher != nil || e.embedded { // launcher.childSpec renames its jobs, and an embedded node has no schedules
+	launcherStartsThem := e.launcher != nil && e.launcher.schedule == name // and launcher.childSpec renames the job
+	if launcherStartsThem || e.embedded {                                  // an embedded node has no schedules
 		return nil
 	}
 	r.spec.StartsNoFollowers = true
@@ -33,11 +35,16 @@ func (r *syncRunner) holdBackFollowers(ctx context.Context) error {
 		return err
 	}
 	for _, s := range schedules.Items {
-		if s.Schedule.After == name {
-			step := report.Typing(report.RunNow, paste.Command("lanjobs schedule trigger %s", s.Name))
-			e.call.Report.Warn("lanjobs: warning: %s runs after %s, but --sync starts it only on a schedule, when all items are up to date. %s",
-				s.Name, name, step)
+		if s.Schedule.After != name {
+			continue
 		}
+		if e.launcher != nil {
+			return fmt.Errorf("%s runs after the job %s, which ends before its results have arrived. Nothing has run. In the job file of %[1]s, "+
+				"write \"after: %[3]s\", and submit it again", s.Name, name, e.launcher.schedule)
+		}
+		step := report.Typing(report.RunNow, paste.Command("lanjobs schedule trigger %s", s.Name))
+		e.call.Report.Warn("lanjobs: warning: %s runs after %s, but --sync starts it only on a schedule, when all items are up to date. %s",
+			s.Name, name, step)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func TestOneMoreRunEqualsAFreshRun(t *testing.T) {
 	eachSweep(t, (*sweep).playForAnswers)
 }
 
-func TestNoRunDestroysWhatItCannotMakeAgain(t *testing.T) {
+func TestNoRunDestroysAFile(t *testing.T) {
 	eachStory(t, (*story).playForLosses)
 	eachSweep(t, (*sweep).playForLosses)
 }

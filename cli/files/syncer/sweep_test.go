@@ -22,16 +22,15 @@ import (
 // writes the first part to each result, and fails for "bad" content. All rows read the file script from the folder, which adds to their work.
 type sweep struct {
 	*world
-	rand      *rand.Rand
-	rows      []string
-	quiet     bool // the invocation prints no answers
-	isTable   bool // it prints them at its end
-	lacking   bool // each row lacks a file
-	searches  int  // for the results of a row
-	printed   []string
-	runs      int
-	rowJobs   map[task.JobID]*rowJob
-	delivered map[string]bool // the texts that runs have written
+	rand     *rand.Rand
+	rows     []string
+	quiet    bool // the invocation prints no answers
+	isTable  bool // it prints them at its end
+	lacking  bool // each row lacks a file
+	searches int  // for the results of a row
+	printed  []string
+	runs     int
+	rowJobs  map[task.JobID]*rowJob
 
 	mayBeOutputs map[string]task.Sum // further files that all rows name
 }
@@ -43,9 +42,8 @@ type rowJob struct {
 }
 
 func newSweep(t *testing.T, seed int, results ...string) *sweep {
-	s := &sweep{world: newWorld(t, results...), rand: rand.New(rand.NewPCG(uint64(seed), 1)), rowJobs: map[task.JobID]*rowJob{}, delivered: map[string]bool{}}
+	s := &sweep{world: newWorld(t, results...), rand: rand.New(rand.NewPCG(uint64(seed), 1)), rowJobs: map[task.JobID]*rowJob{}}
 	s.cfg.HasRows, s.cfg.RetryFailed = true, true
-	s.placed = func(_, text string) { s.delivered[text] = true }
 	return s
 }
 
@@ -365,7 +363,7 @@ func (s *sweep) checkAnswers() {
 	}
 }
 
-// playForLosses fails if a run destroys a text, unless it is a result of its own whose row still has the same input.
+// playForLosses fails if a run destroys a text.
 func (s *sweep) playForLosses() {
 	existing := map[string]bool{}
 	look := func() {
@@ -380,10 +378,7 @@ func (s *sweep) playForLosses() {
 		before := slices.Collect(maps.Keys(existing))
 		look()
 		for _, text := range before {
-			work, rest, _ := strings.Cut(text, "(")
-			row, _, _ := strings.Cut(rest, ":")
-			canBeMadeAgain := s.delivered[text] && text == s.answerOf(work, row)
-			if !existing[text] && !canBeMadeAgain {
+			if !existing[text] {
 				s.t.Fatalf("%q is lost\n%s%s", text, &s.said, s.read(s.recordName()))
 			}
 		}

@@ -97,7 +97,7 @@ func (g *folderOmissions) print(c *command.Call) {
 		c.Report.Note("lanjobs: note: left out: %s (a result is no part of its item; to send one, name it among the files too)", wording.FirstFew(g.oldResults, shown, ", "))
 	}
 	if len(g.replaced) > 0 {
-		c.Report.Note("lanjobs: note: left out: %s (it has the originals that results have replaced)", wording.FirstFew(g.replaced, shown, ", "))
+		c.Report.Warn("lanjobs: warning: left out: %s (it has the originals that results have replaced)", wording.FirstFew(g.replaced, shown, ", "))
 	}
 	if len(g.gitFiles) > 0 {
 		c.Report.Warn("lanjobs: warning: the git history is not sent for %s: in a worktree or submodule, .git only points to another folder.", wording.FirstFew(g.gitFiles, shown, ", "))

@@ -72,6 +72,12 @@ func TestProcFolders(t *testing.T) {
 			lanjobs run -q --name moving --sync --each 'in/*' --results 'out/{/}' -- cp {} out/{/} 2> said; echo $?; lanjobs ls | grep -c ^mover
 			$(grep -o 'lanjobs schedule trigger.*' said) --wait > /dev/null; cat gone/a.txt out/a.txt`,
 			"0\n0\na\na\n"},
+		"follower of a scheduled job file": {`printf '%s\n' 'name: copier' 'shards: {files: ["in/*"]}' 'results: ["out/*"]' 'run: mkdir -p out; cp "$LANJOBS_ITEM" out' > job.yaml
+			follow() { printf '%s\n' 'name: sweeper' "schedule: {after: $1}" "run: mv $PWD/in $PWD/gone" > sweeper.yaml; lanjobs submit sweeper.yaml > /dev/null; }
+			schedule=$(lanjobs run --sync --schedule 300d job.yaml); follow copier
+			lanjobs schedule trigger $schedule --wait > /dev/null; echo $?; lanjobs logs $schedule 2>&1 | grep -c "after: $schedule"; ls | grep -c gone
+			follow $schedule; lanjobs schedule trigger $schedule --wait > /dev/null; await gone; cat out/a.txt`,
+			"1\n1\n0\na\n"},
 		"follower gets the newest job": {`line() { lanjobs run -q --name newest --sync --each in/a.txt --results 'out/{/}' -- cp {} out/{/}; }; line
 			printf '%s\n' 'name: publish' 'schedule: {after: newest}' "run: echo \$LANJOBS_AFTER_JOB_ID > $PWD/id" > publish.yaml; lanjobs submit publish.yaml > /dev/null
 			echo newer > in/a.txt; line; lanjobs schedule trigger publish --wait > /dev/null
