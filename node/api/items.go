@@ -16,10 +16,11 @@ func (h *shardHandlers) items(_ context.Context, q *request) (*apitype.ItemList,
 	stages, explain := q.list("stage", nil), q.flag("why")
 	want := view.ItemQuery{States: q.list("state", shardStates), After: view.ItemPlace{Position: -1}, Skip: q.number("skip"), Limit: q.page(), Bytes: pageBytes}
 	q.cursor("%d.%d", &want.After.Stage, &want.After.Position)
-	return h.find(q, func(v *view.View, j *fsm.Job) (*apitype.ItemList, error) {
+	list := &apitype.ItemList{}
+	return list, h.inspectOutput(q, func(v *view.View, j *fsm.Job) error {
 		for _, name := range stages {
 			if err := (view.Selection{Stage: name}).Check(j); err != nil {
-				return nil, err
+				return err
 			}
 		}
 		want.Stages = nil
@@ -28,14 +29,14 @@ func (h *shardHandlers) items(_ context.Context, q *request) (*apitype.ItemList,
 				want.Stages = append(want.Stages, i)
 			}
 		}
-		list := &apitype.ItemList{List: newList[apitype.ShardItems](v, "ItemList")}
+		list.List = newList[apitype.ShardItems](v, "ItemList")
 		if last := v.Items(j, want, list); last != nil {
 			list.Next = fmt.Sprintf("%d.%d", last.Stage, last.Position)
 		}
 		if explain {
 			addReasons(v, j, list.Items)
 		}
-		return list, nil
+		return nil
 	})
 }
 

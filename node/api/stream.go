@@ -53,7 +53,7 @@ func (h *shardHandlers) stream(ctx context.Context, q *request) (*encoded[apityp
 // source returns what the stream of a request's job is made from.
 func (h *shardHandlers) source(q *request, selected view.Selection) *logs.Source {
 	return &logs.Source{Reader: h.logs, Inspect: func(f func(*view.View, *fsm.Job)) error {
-		return h.inspect(q, func(v *view.View, j *fsm.Job) error {
+		return h.inspectOutput(q, func(v *view.View, j *fsm.Job) error {
 			q.ref = string(j.ID) // a name may come to mean a newer job
 			f(v, j)
 			return selected.Check(j)

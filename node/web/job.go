@@ -23,9 +23,10 @@ type jobData struct {
 	Graph    graph
 	Why      []reason
 	Failures []apitype.DeadGroup
-	Results  *gallery // counts them, and shows none
-	Film     *result  // the video that the page plays
-	Table    *itemTable
+	Results  *gallery   // counts them, and shows none
+	Film     *result    // the video that the page plays
+	Table    *itemTable // nil if Withheld is set
+	Withheld string     // why the user gets no output, or ""
 	Timeline *picture
 
 	IsExec     bool
@@ -51,11 +52,11 @@ func oneJob(v *visit) any {
 		rows = apitype.MaxTimelineBars
 	}
 	timeline := v.get(apitype.GetTimeline.At(job.ID).Set("rows", strconv.Itoa(rows)))
-	table := loadTable(v, &job, v.tableStages(&job))
+	table, withheld := tableOrRefusal(v, &job)
 	if v.err != nil {
 		return nil
 	}
-	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Table: table, IsExec: v.isExec(&job)}
+	d := jobData{Job: job, Graph: graphOf(&job), Timeline: draw(&timeline), Table: table, Withheld: withheld, IsExec: v.isExec(&job)}
 	if !job.State.Final() && job.Shards.Total <= maxExplained {
 		d.Why = withoutAbsences(reasons(v, job.ID), job.Absent)
 	}
@@ -67,6 +68,20 @@ func oneJob(v *visit) any {
 	d.loadTab(v)
 	v.Title = job.Name
 	return &d // through a pointer, the template can call the methods of the job
+}
+
+// tableOrRefusal loads the table of a job's page. If the API keeps the job's output from the user, it returns the reason instead.
+func tableOrRefusal(v *visit, job *apitype.JobView) (table *itemTable, reason string) {
+	if v.err != nil {
+		return nil, ""
+	}
+	table = loadTable(v, job, v.tableStages(job))
+	if !errors.Is(v.err, task.ErrNotAllowed) {
+		return table, ""
+	}
+	refusal := task.Explain(v.err)
+	v.err = nil
+	return nil, refusal.Detail + " " + refusal.Hint
 }
 
 // HasOneTask reports whether the job is a single command. Its page begins with the output.
@@ -179,6 +194,9 @@ const peekWait = 500 * time.Millisecond
 
 // loadOutput gets what the tab Output shows.
 func (d *jobData) loadOutput(v *visit) {
+	if d.Withheld != "" {
+		return
+	}
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, peekWait)
 	defer cancel()
 	d.peek(ctx, v)

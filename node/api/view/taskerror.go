@@ -50,8 +50,9 @@ func (v *View) ownErrorOf(j *fsm.Job) *apitype.ErrorView {
 		return nil
 	}
 	sh := j.Shard(stage, shard)
-	return &apitype.ErrorView{Job: j.ID, Item: j.Item(stage, shard), ShardState: sh.State.String(),
-		Attempt: endedAttempt(v.State, j, stage, shard, why.FailedAttempts(sh)[0]), Nodes: why.WithMachinesOf(v.State, sh, nil)}
+	attempt := endedAttempt(v.State, j, stage, shard, why.FailedAttempts(sh)[0])
+	attempt.Tail = v.ShownTail(j, attempt.Tail)
+	return &apitype.ErrorView{Job: j.ID, Item: j.Item(stage, shard), ShardState: sh.State.String(), Attempt: attempt, Nodes: why.WithMachinesOf(v.State, sh, nil)}
 }
 
 // gravestShard returns the first shard of a stage whose failure matters most. Commands poll it, so it scans no stage without failures.

@@ -78,7 +78,7 @@ func (o Origin) HiddenInLine() (lacking []string) {
 			lacking = append(lacking, "--set "+key)
 		}
 	}
-	for _, word := range o.secretOperands() {
+	for _, word := range secretOperands(o.Arguments()) {
 		name, _, _ := strings.Cut(word, "=")
 		lacking = append(lacking, name+"=VALUE")
 	}
@@ -88,7 +88,7 @@ func (o Origin) HiddenInLine() (lacking []string) {
 
 // LineWithoutSecrets returns Line without the secret values for the parameters of its job file.
 func (o Origin) LineWithoutSecrets() string {
-	secrets := o.secretOperands()
+	secrets := secretOperands(o.Arguments())
 	words, err := runline.Split(o.Line)
 	if err != nil || len(secrets) == 0 {
 		return o.Line
@@ -100,8 +100,7 @@ func (o Origin) LineWithoutSecrets() string {
 var parameterValue = lazy.Regexp(`^[a-z][a-z0-9_]*=`)
 
 // secretOperands returns the words NAME=VALUE with which a launcher gives secret values to a job file.
-func (o Origin) secretOperands() (words []string) {
-	arguments := o.Arguments()
+func secretOperands(arguments []string) (words []string) {
 	if slices.Contains(arguments, "--") { // a command has no parameters
 		return nil
 	}
