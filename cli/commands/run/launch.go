@@ -31,6 +31,8 @@ type launcher struct {
 	task           *taskclient.Client
 	schedule       string
 	parent         task.Parent
+	dir            string       // the task's private folder
+	isProtected    bool         // see protect
 	interruptedJob task.JobID   // the job that an interrupted attempt submitted, or ""
 	retried        bool         // an earlier attempt failed, and lanjobs retry started this attempt
 	plan           *syncer.Plan // with --sync, set by storePlanCounts
@@ -56,7 +58,11 @@ func Launch(ctx context.Context, w *command.World, dispatch func(context.Context
 	if err != nil {
 		return err
 	}
-	err = dispatch(ctx, append([]string{"run"}, arguments...), newCommand(l).Run)
+	err = dispatch(ctx, append([]string{"run"}, arguments...), func(ctx context.Context, c *command.Call) error {
+		err := newCommand(l).Run(ctx, c)
+		l.explainFailure(ctx, c, err)
+		return err
+	})
 	if exit.Code(err) == exit.Bad {
 		_, _ = t.StatePut(ctx, failedKey, []byte("true"), nil) // without it, a retry only reports the same failure
 	}
@@ -78,7 +84,7 @@ func newLauncher(ctx context.Context, t *taskclient.Client) (*launcher, error) {
 	if err != nil && !errors.Is(err, task.ErrNotFound) {
 		return nil, err
 	}
-	l := &launcher{task: t, schedule: info.JobName, parent: task.Parent{Job: info.JobID, Fence: info.Fence}, retried: failed > 0}
+	l := &launcher{task: t, schedule: info.JobName, dir: info.Dir, parent: task.Parent{Job: info.JobID, Fence: info.Fence}, retried: failed > 0}
 	if submitted > failed {
 		l.interruptedJob = task.JobID(child)
 	}

@@ -17,9 +17,19 @@ import (
 
 // buildSpec returns the spec of the request's job. For a typed command with --dry-run, it also prints what the job would do.
 func (e *Executor) buildSpec(ctx context.Context) (*task.Spec, error) {
+	build := e.jobFileSpec
 	if e.request.IsCommand() {
-		return e.commandSpec(ctx)
+		build = e.commandSpec
 	}
+	spec, err := build(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return spec, e.launcher.protect(ctx, spec)
+}
+
+// jobFileSpec is buildSpec for a job file or recipe.
+func (e *Executor) jobFileSpec(ctx context.Context) (*task.Spec, error) {
 	given, err := e.readOperands(ctx)
 	if err != nil {
 		return nil, err

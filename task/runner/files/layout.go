@@ -198,6 +198,9 @@ func GuardDir(dir string) string { return filepath.Join(dir, "guard") }
 
 func JournalPath(dir, id string) string { return filepath.Join(GuardDir(dir), id+".journal") }
 
+// LauncherTail is a file in the private directory of a launcher. If it exists, the ledger gets its text instead of the end of the log.
+const LauncherTail = "tail"
+
 // MarkName is the environment variable by which lanjobs recognizes the processes of an attempt. It holds the attempt's private directory.
 // An execution id would not be unique if nodes of two clusters share a machine.
 const MarkName = "LANJOBS_DIR"

@@ -36,11 +36,16 @@ func logEnd(segments []segment, s Stream, before int64) (int64, error) {
 // Tail returns the last n bytes of a failed attempt's output. Buffered stdout can push the error message out of these bytes. If they lack
 // the last line of stderr, Tail therefore fills up to half of the result with the end of stderr.
 func (f *Folder) Tail(x task.ExecutionID, n int) string {
-	both, bad := f.streamTail(x, streamBoth, n), f.streamTail(x, StreamErr, n/2)
+	return f.MaskedTail(x, n, func(text string) string { return text })
+}
+
+// MaskedTail is like Tail, but passes the output through mask before it cuts it.
+func (f *Folder) MaskedTail(x task.ExecutionID, n int, mask func(string) string) string {
+	both, bad := f.streamTail(x, streamBoth, n, mask), f.streamTail(x, StreamErr, n/2, mask)
 	if strings.Contains(both, string(lastLines([]byte(bad), 1))) {
 		return both
 	}
-	return f.streamTail(x, streamBoth, n-len(bad)) + bad
+	return f.streamTail(x, streamBoth, n-len(bad), mask) + bad
 }
 
 // FailedPipeNote is followed by a line number and "]". The strict shell prints it if a script ends at a pipeline. Tail leaves it out, because
@@ -81,7 +86,7 @@ func redrawn(data []byte) []byte {
 }
 
 // streamTail returns up to n bytes from the end of a stream as text. If the stream is longer, the text starts at the beginning of a line.
-func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int) string {
+func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int, mask func(string) string) string {
 	segments, err := f.openSegments(x)
 	if err != nil {
 		return ""
@@ -95,7 +100,7 @@ func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int) string {
 	if err != nil {
 		return ""
 	}
-	data := failedPipeNote().ReplaceAll(redrawn(p.Data), nil)
+	data := []byte(mask(string(failedPipeNote().ReplaceAll(redrawn(p.Data), nil))))
 	if len(data) > n || end > maxRedrawn {
 		data = data[max(len(data)-n, 0):]
 		if i := bytes.IndexByte(data, '\n'); i >= 0 && i+1 < len(data) {

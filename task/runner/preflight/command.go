@@ -26,6 +26,8 @@ type StartError struct {
 	Lacks task.Need
 	// OfMachine means that the machine has failed, and not the job. See MachineFailed.
 	OfMachine bool
+	// Secrets is like that of Program. Text may have them.
+	Secrets []task.KV
 
 	found   bool // the program exists but is not executable
 	isStub  bool // the file only stands in for the program; see search.stub

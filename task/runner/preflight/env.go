@@ -13,6 +13,8 @@ import (
 	"lanjobs/task/runner/files"
 	"lanjobs/task/runner/taskclient"
 	"lanjobs/task/runner/users"
+	"lanjobs/task/spec/origin"
+	"lanjobs/task/spec/recipe"
 	"lanjobs/task/spec/shell"
 	"lanjobs/task/system/mswin"
 )
@@ -46,6 +48,8 @@ type vars struct {
 	index map[string]int
 	list  []task.KV
 	size  int // bytes of all names and values
+
+	ofFiles []task.KV // all values of env files, also those that were replaced
 }
 
 func (v *vars) set(name, value string) {
@@ -93,6 +97,18 @@ func (v *vars) get(name string) (string, bool) {
 		return "", false
 	}
 	return v.list[i].Value, true
+}
+
+// secrets returns the values of the env files, and those of a stage's env that lanjobs must not quote, as the command gets them.
+func (v *vars) secrets(env []task.KV) []task.KV {
+	env = slices.DeleteFunc(slices.Clone(env), recipe.IsOwnVariable)
+	return slices.Concat(v.ofFiles, origin.MaskedVariables(task.Map(env, v.current)))
+}
+
+// current returns a variable with the value that it has now.
+func (v *vars) current(kv task.KV) task.KV {
+	kv.Value, _ = v.get(kv.Name)
+	return kv
 }
 
 func (v *vars) environ() []string {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/plaintext"
@@ -55,6 +56,7 @@ func (v *vars) addFile(path string, data []byte) error {
 				return fmt.Errorf("env file %s line %d: %w", path, n, err)
 			}
 		}
+		v.ofFiles = append(v.ofFiles, v.current(task.KV{Name: name}))
 	}
 	return v.checkSize("env file " + path)
 }

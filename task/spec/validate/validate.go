@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/policy/schedule"
+	"lanjobs/task/system/umask"
 	"lanjobs/task/text/duration"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/paste"
@@ -172,6 +173,9 @@ func (c *checker) job(spec *task.Spec) {
 	}
 	c.length("key_window", spec.KeyWindow, minWindow, maxWindow)
 	c.length("retain", spec.Retain, minRetain, duration.Max)
+	if spec.Umask&^umask.Bits != 0 {
+		c.report("umask may only take rights from the group and from others", "write 63 for the umask 077", "umask")
+	}
 	c.patience("deadline", spec.Deadline)
 	c.patience("start_within", spec.StartWithin)
 	if spec.Reader != "" && spec.Reader != task.ReaderLive && spec.Reader != task.ReaderInOrder {
