@@ -11,7 +11,7 @@ import (
 	"lanjobs/task/runner/guard"
 )
 
-// spares passes the empty directory and the socket of a very short task on to the next task of its job. Making and removing them takes
+// spares passes the socket of a very short task, and its directory if that is empty, on to the next task of its job. Making and removing them takes
 // longer than such a task. Both get the name of the new attempt, so nothing reaches them by the old one. A spare that nobody has taken
 // goes with the other files of its attempt.
 type spares struct {
@@ -21,7 +21,8 @@ type spares struct {
 
 type spare struct {
 	job    task.JobID
-	x      task.ExecutionID // the attempt whose name the directory has
+	x      task.ExecutionID // the attempt that has left it
+	dir    task.ExecutionID // the same, or "" if its directory cannot be used again
 	socket *endpoint.Spare  // nil if it cannot be used again
 }
 
@@ -33,13 +34,16 @@ const spareWithin = task.Millis(100)
 
 // sharesFiles reports whether an attempt may take a spare and leave one: it runs as the node's user, and its directory is only its own.
 func (r *record) sharesFiles() bool {
-	return r.Owner == files.Owner{} && r.Workspace == nil && r.Image == "" && !r.SetupRun
+	return r.Owner == files.Owner{} && r.Image == "" && !r.SetupRun
 }
 
-// leavesSpare reports whether an attempt has ended in a way after which its files may be used again.
+// leavesSpare reports whether an attempt has ended in a way after which its socket may be used again.
 func (r *record) leavesSpare(e *guard.Exit) bool {
-	return r.sharesFiles() && e.Succeeded() && len(e.Survivors) == 0 && !r.LeaveRunning && e.RunMillis < spareWithin && files.IsUntouched(r.Info.Dir)
+	return r.sharesFiles() && e.Succeeded() && len(e.Survivors) == 0 && !r.LeaveRunning && e.RunMillis < spareWithin
 }
+
+// leavesEmptyDir reports whether the directory of such an attempt may be used again too.
+func (r *record) leavesEmptyDir() bool { return r.Workspace == nil && files.IsUntouched(r.Info.Dir) }
 
 func (s *spares) put(x spare) {
 	s.mu.Lock()

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/taskclient"
 	"lanjobs/task/system/systemtest/tier"
 )
@@ -45,6 +44,23 @@ func TestAShortTaskPassesItsDirectoryAndSocketOn(t *testing.T) {
 	}
 	if got := ask(t, next.Socket); got != x {
 		t.Errorf("the socket answers for %q", got)
+	}
+	b.r.Stop(x, task.StopCancel, 0)
+	b.exit(x)
+}
+
+func TestAShortTaskWithFilesPassesOnlyItsSocketOn(t *testing.T) {
+	tier.Medium(t)
+	b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
+	first := b.r.cfg.paths(b.spareOf(leaving("out", "echo >out")))
+	x := b.start(leaving("out", "sleep 1000"), far())
+	next := b.r.cfg.paths(x)
+	b.untilHanded(x)
+	if exists(first.Socket) || ask(t, next.Socket) != x {
+		t.Errorf("%s has not become %s", first.Socket, next.Socket)
+	}
+	if !exists(first.Dir+"/out") || exists(next.Dir+"/out") {
+		t.Error("the result has left the directory of its task")
 	}
 	b.r.Stop(x, task.StopCancel, 0)
 	b.exit(x)
@@ -82,7 +98,7 @@ func TestOnlyAnUntouchedDirectoryIsPassedOn(t *testing.T) {
 		if err := errors.Join(os.Mkdir(rec.Info.Dir, 0o700), change(rec.Info.Dir)); err != nil {
 			t.Fatal(err)
 		}
-		if got := rec.leavesSpare(&guard.Exit{Began: true}); got != (name == "") {
+		if got := rec.leavesEmptyDir(); got != (name == "") {
 			t.Errorf("%q: passed on: %v", name, got)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"lanjobs/task/runner/users"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/task/spec/glob"
-	"lanjobs/task/system/sysclock"
 )
 
 // smallFiles returns those of the files whose content is embedded in the job spec.
@@ -100,7 +99,7 @@ func (r *Runner) saveResults(a *attempt, o task.Outcome) task.Outcome {
 	defer cancel()
 	r.mu.Lock()
 	a.abort = cancel
-	sameBoot := a.link != nil || a.record.Boot != "" && a.record.Boot == sysclock.BootID()
+	sameBoot := a.link != nil || a.record.Boot != "" && a.record.Boot == bootID()
 	r.mu.Unlock()
 	if !sameBoot { // a power cut may have left the result files incomplete
 		return task.Outcome{End: task.EndLeaseLost, Message: "its machine restarted before the results were saved", RunMillis: o.RunMillis}

@@ -28,3 +28,11 @@ func StampOf(path string) (Stamp, error) {
 	}
 	return Stamp{Size: st.Size, Mode: mode, Modified: st.Mtim.Nano(), Touched: st.Ctim.Nano(), Inode: st.Ino}, nil
 }
+
+// Touch lets the file system date a change in a folder, and returns the stamp that has this date.
+func Touch(dir string) (Stamp, error) {
+	if err := unix.Utimes(dir, nil); err != nil {
+		return Stamp{}, err
+	}
+	return StampOf(dir)
+}

@@ -3,6 +3,8 @@ package files
 import (
 	"os"
 	"syscall"
+
+	"lanjobs/task/system/fileop"
 )
 
 // StampOf returns the stamp of a file or folder. It follows links.
@@ -17,6 +19,17 @@ func StampOf(path string) (Stamp, error) {
 		s.Touched = max(s.Touched, data.CreationTime.Nanoseconds())
 	}
 	return s, nil
+}
+
+// Touch lets the file system date a change in a folder, and returns the stamp that has this date.
+func Touch(dir string) (Stamp, error) {
+	probe, err := os.CreateTemp(dir, ".lanjobs-")
+	if err != nil {
+		return Stamp{}, err
+	}
+	_ = probe.Close()
+	defer func() { _ = fileop.Remove(probe.Name()) }()
+	return StampOf(probe.Name())
 }
 
 // statOpened asks an open file if it can, because its folder may have an old size and date while a task writes to it.

@@ -3,6 +3,7 @@ package workspace
 import (
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -25,7 +26,7 @@ type Baseline struct {
 
 // NoteAll notes the files of a task that has not started yet.
 func (b *Baseline) NoteAll(w *Workspace) {
-	_ = fs.WalkDir(w, ".", func(name string, e fs.DirEntry, err error) error {
+	_ = fs.WalkDir(os.DirFS(w.Dir), ".", func(name string, e fs.DirEntry, err error) error {
 		if err == nil && e.Type().IsRegular() {
 			b.note(w, name)
 		}

@@ -2,26 +2,21 @@ package workspace
 
 import (
 	"io/fs"
-	"os"
 	"slices"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/spec/glob"
-	"lanjobs/task/system/fileop"
 )
 
 // This file finds what a task has written, and its next attempt would not get. What it finds only leads to a warning, so it ignores errors.
 
 // NoteStart notes the time from which a file counts as written by the task. It asks the file system, whose clock lags behind the system's.
 func (w *Workspace) NoteStart() {
-	probe, err := os.CreateTemp(w.Dir, ".lanjobs-")
+	stamp, err := files.Touch(w.Dir)
 	if err != nil {
 		return
 	}
-	_ = probe.Close()
-	stamp, _ := files.StampOf(probe.Name())
-	_ = fileop.Remove(probe.Name())
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.began = stamp.Modified

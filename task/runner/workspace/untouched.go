@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lanjobs/task"
+	"lanjobs/task/folders/share"
 	"lanjobs/task/runner/files"
 	"lanjobs/task/spec/glob"
 )
@@ -42,6 +43,9 @@ func (w *Workspace) givenMatches(pattern string) []string {
 		fixed, _, _ := strings.Cut(pattern, "${")
 		dir := glob.Dir(fixed)
 		return slices.DeleteFunc(slices.Clone(w.Common), func(name string) bool { return dir != "." && !strings.HasPrefix(name, dir+"/") })
+	}
+	if top := glob.Dir(pattern + "/*"); !share.HasSpellings(top) && !w.Has(top) { // most results have no namesake among the inputs
+		return nil
 	}
 	found, _ := w.findWithFolder(pattern) // SaveAll meets the same errors
 	return found.Files
