@@ -60,7 +60,7 @@ func bindUpload(e apitype.Endpoint[*apitype.Raw, apitype.None], h func(http.Resp
 }
 
 // bindDownload returns a route whose handler streams the response.
-func bindDownload(e apitype.Endpoint[apitype.None, apitype.Bytes], h func(http.ResponseWriter, *request) error, rt route) route {
+func bindDownload[B any](e apitype.Endpoint[B, apitype.Bytes], h func(http.ResponseWriter, *request) error, rt route) route {
 	rt.raw = h
 	return routeOf(e, rt)
 }

@@ -62,7 +62,8 @@ func (a *API) accept(w http.ResponseWriter, r *http.Request, rt *route, c Caller
 		q.parseWriteHeaders(a.cfg.NewID)
 	}
 	q.hold = max(q.duration("hold", maxHold), rt.hold)
-	if q.err != nil || rt.raw != nil || rt.takesForm(r) {
+	handlerReadsBody := rt.raw != nil && rt.body == 0 || rt.takesForm(r)
+	if q.err != nil || handlerReadsBody {
 		return q, q.err
 	}
 	if len(c.body) > 0 && int64(len(c.body)) <= rt.bodyLimit(r) {

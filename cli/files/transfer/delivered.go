@@ -56,23 +56,7 @@ func (d *deliveryQueue) drain() (all map[string][]apitype.ResultView) {
 	return all
 }
 
-// deliver downloads a file into a folder, adds its receipt and queues its confirmation. fresh is false if the file was already there.
-func (r *Results) deliver(ctx context.Context, v apitype.ResultView, into string) (fresh bool, err error) {
-	markAside := r.prepareFolderMark(v, into)
-	fresh, err = r.write(ctx, v, into)
-	markAside()
-	if err != nil {
-		return fresh, err
-	}
-	r.addReceipt(ctx, v, into)
-	r.unconfirmed.add(into, v)
-	if r.unconfirmed.isFlushDue(r.Call.Clock.Awake()) {
-		r.confirmDeliveries(ctx)
-	}
-	return fresh, nil
-}
-
-// prepareFolderMark is called before a write that may create a folder such as failed/. The returned function, called after the write, adds
+// prepareFolderMark is called before a folder such as failed/ may be created. The returned function, called afterwards, adds
 // glob.FetchedMark so that ** patterns skip the folder. An existing folder gets no mark, because it may hold the user's files.
 func (r *Results) prepareFolderMark(v apitype.ResultView, into string) (mark func()) {
 	if r.Aside == "" {
@@ -82,7 +66,7 @@ func (r *Results) prepareFolderMark(v apitype.ResultView, into string) (mark fun
 	_, err := os.Lstat(folder)
 	return func() {
 		if errors.Is(err, fs.ErrNotExist) {
-			_ = os.Mkdir(filepath.Join(folder, glob.FetchedMark), 0o777) // fails if the write has, or if another download has come first
+			_ = os.Mkdir(filepath.Join(folder, glob.FetchedMark), 0o777) // fails if the folder is missing, or if another download has come first
 		}
 	}
 }
@@ -116,7 +100,7 @@ func isRefusal(err error) bool {
 	return slices.ContainsFunc([]error{task.ErrNotFound, task.ErrNotAllowed, task.ErrInvalid, task.ErrConflict}, func(kind error) bool { return errors.Is(err, kind) })
 }
 
-// fsyncFolders fsyncs all folders on the paths of results, so that their names survive a power cut. write has synced the contents.
+// fsyncFolders fsyncs all folders on the paths of results, so that their names survive a power cut. writeGroup has synced the contents.
 func (r *Results) fsyncFolders(into string, results []apitype.ResultView) error {
 	dirs := map[string]bool{filepath.Dir(into): true}
 	for _, v := range results {

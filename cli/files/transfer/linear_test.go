@@ -55,9 +55,11 @@ func (c *copier) leaveReceipts() {
 func (c *copier) admitAll() {
 	r := c.newResults()
 	for _, v := range c.results {
-		a, err := r.openDestination(resultOf(v.Name, "newer"), c.into)
+		newer := resultOf(v.Name, "newer")
+		a := &incoming{ResultView: newer, policy: policyOf(newer, true), into: c.into}
+		err := r.openDestination(a, map[string]*destFolder{})
 		c.must(err)
-		c.must(errors.Join(r.checkBeforeCommit(c.t.Context(), a, nil), a.root.Close()))
+		c.must(errors.Join(r.checkBeforeCommit(c.t.Context(), a), a.folder.Close()))
 		r.addReceipt(c.t.Context(), v, c.into)
 	}
 }

@@ -23,3 +23,6 @@ func copyOwnership(root *os.Root, name string, like fs.FileInfo) error {
 	}
 	return root.Chown(name, -1, int(wants.Gid))
 }
+
+// deviceOf returns the number of the file system that has a file.
+func deviceOf(info fs.FileInfo) uint64 { return uint64(info.Sys().(*syscall.Stat_t).Dev) }

@@ -7,12 +7,12 @@ import (
 	"lanjobs/task/folders/replaced"
 )
 
-// commit renames the finished download part to its destination through replaced.Replace, and prints where the backup of the old file is.
+// commit renames the finished draft to its destination through replaced.Replace, and prints where the backup of the old file is.
 // With --sync, the Gate does the rename, and the summary names the backups. The caller holds r.mu.
-func (r *Results) commit(a *incoming, part string) error {
+func (r *Results) commit(a *incoming) error {
 	isLastBuild := r.Step.hasAdded(a.Name) && r.History.ReceiptAt(a.path).Sum != ""
 	editsInPlace := a.isResult && a.role != roleNone && !isLastBuild
-	change := replaced.Replacement{Root: a.root, Name: a.name, Draft: part, IsDisposable: r.disposablePredicate(a), IsOriginal: editsInPlace}
+	change := replaced.Replacement{Root: a.folder.Root, Name: a.name, Draft: a.draft, IsDisposable: r.disposablePredicate(a), IsOriginal: editsInPlace}
 	isSynced := r.Gate != nil && a.into == r.Into
 	var kept replaced.Kept
 	var err error
@@ -29,7 +29,7 @@ func (r *Results) commit(a *incoming, part string) error {
 		return &nameError{err, false}
 	}
 	if err != nil {
-		return renameError(a.name, err)
+		return renameError(r.NameOf(a.ResultView), err)
 	}
 	if kept.IsFirstOriginal {
 		r.Call.Report.Warn("lanjobs: note: the originals are kept in %s. To keep none, add --keep-replaced 0", task.ShowFile(kept.Store))

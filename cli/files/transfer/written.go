@@ -70,11 +70,8 @@ func (r *Results) retryLostHint(ctx context.Context, files []apitype.ResultView,
 // error.
 func RescueWritten(ctx context.Context, c *command.Call, job task.JobID, into string) error {
 	r := &Results{Call: c, Job: job, Aside: apitype.WrittenFiles, History: NewHistory(c)}
-	files, first := r.list(ctx, r.Aside)
-	for _, v := range files {
-		_, err := r.deliver(ctx, v, into)
-		first = cmp.Or(first, err)
-	}
+	files, err := r.list(ctx, r.Aside)
+	errs := r.deliver(ctx, into, files...)
 	r.confirmDeliveries(ctx)
-	return first
+	return cmp.Or(err, cmp.Or(errs...))
 }

@@ -97,6 +97,16 @@ func (p *Part) Finish(ctx context.Context, sum task.Sum) error {
 	return fsync.Contents(p.file)
 }
 
+// FinishUnsynced is Finish for a caller that syncs several files together. If the checksum is right, it returns the open file, which the
+// caller must sync and close.
+func (p *Part) FinishUnsynced(ctx context.Context, sum task.Sum) (*os.File, error) {
+	if err := p.verify(ctx, sum); err != nil {
+		p.Close()
+		return nil, err
+	}
+	return p.file, nil
+}
+
 // verify returns an error if the file does not have the checksum, or an earlier sync has failed. It leaves the file open, and does not sync
 // it.
 func (p *Part) verify(ctx context.Context, sum task.Sum) error {

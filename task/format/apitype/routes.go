@@ -67,6 +67,7 @@ var (
 	FindMissingFiles = route[FilesBody, MissingView]("POST /v1/files/missing")
 	UploadFile       = route[*Raw, None]("PUT /v1/files/{sum}")
 	UploadFiles      = route[*Raw, None]("PUT /v1/files")
+	DownloadFiles    = route[FilesBody, Bytes]("POST /v1/files/contents")
 	CopyFiles        = route[FilesBody, CopyView]("POST /v1/files/copies")
 	OfferFiles       = route[OfferBody, task.Home]("POST /v1/files/offers")
 	CheckPath        = route[PathBody, List[PathView]]("POST /v1/paths/check")
