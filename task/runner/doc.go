@@ -26,6 +26,7 @@
 //	batch        hands it its items, one by one
 //	feed         gives it a file as its standard input
 //	output       what it prints: written, read, searched, copied to a second machine, and removed when space is short
+//	mask         hides its secrets wherever lanjobs quotes it
 //
 // The packages files, process, cgroup and users have the runner's folder, and the processes, control groups and users of this machine.
 // Package others finds the programs that run beside lanjobs, and their load.

@@ -25,9 +25,11 @@ const (
 
 // surroundings is what an exec takes from its target.
 type surroundings struct {
-	workdir string
-	path    string // "" for a task in a container, whose PATH names the folders of its image
-	owner   files.Owner
+	workdir        string
+	path           string // "" for a task in a container, whose PATH names the folders of its image
+	owner          files.Owner
+	secrets        []task.KV // the exec can read them from the task's files and processes
+	hasLostSecrets bool
 }
 
 // beside returns the stage of an exec, completed from the record of its target. Each error ends the exec before it has begun.
@@ -36,6 +38,8 @@ func (r *Runner) beside(exec *attempt, stage *task.StageSpec) (*task.StageSpec, 
 	if err != nil {
 		return nil, err
 	}
+	exec.record.masker.Add(around.secrets...)
+	exec.record.isUnmaskable = around.hasLostSecrets
 	completed := *stage
 	completed.User, err = r.preparer.userWith(around.owner)
 	if err != nil {
@@ -64,7 +68,8 @@ func (r *Runner) surroundingsOf(fence task.Fence) (surroundings, error) {
 		return surroundings{}, execRefusal("the task has not started yet: it fetches its files, or waits for its setup or for a slot")
 	}
 	target.hasHadExec.Store(true)
-	return surroundings{workdir: target.record.Info.Workdir, path: target.record.Path, owner: target.record.Owner}, nil
+	return surroundings{workdir: target.record.Info.Workdir, path: target.record.Path, owner: target.record.Owner,
+		secrets: target.record.masker.Values(), hasLostSecrets: target.record.hasLostSecrets()}, nil
 }
 
 // userWith returns what a job must write as its user to run as an owner. It goes by the present rules of this machine, so an exec gets no

@@ -222,7 +222,7 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 	}
 	r.wg.Go(s.sweep)
 	run := &attempt{x: setupRunOf(o.attempt.x), record: &record{Assignment: o.attempt.record.Assignment, SetupKey: o.key, SetupRun: true,
-		Image: o.stage.Image, image: o.attempt.record.image, StrictShell: shell.IsStrict(&o.request.Stage)}}
+		Image: o.stage.Image, image: o.attempt.record.image, masker: o.attempt.record.masker, StrictShell: shell.IsStrict(&o.request.Stage)}}
 	if err := r.admit(run); err != nil {
 		return "", err
 	}
@@ -349,7 +349,7 @@ func (s *setups) judge(run *attempt) error {
 		o.Message = o.String() + o.Detail()
 	}
 	return &workspace.Ended{End: task.EndSetupFailed, Message: task.OneLine(o.Message), Lacks: o.Lacks,
-		Tail: r.cfg.Logs.Tail(run.x, task.MaxTailBytes)}
+		Tail: r.maskedTail(run.record, run.x)}
 }
 
 // tellProgress tells the leader that an attempt waits for a setup script, and what that has printed last. It goes on until the returned
@@ -361,7 +361,7 @@ func (s *setups) tellProgress(ctx context.Context, o *setupOrder) (stop func()) 
 			return "" // the download of the script's files tells its own progress
 		}
 		text := task.SettingUp + r.cfg.NodeName
-		tail := strings.TrimSpace(termtext.Plain(r.cfg.Logs.Tail(run, task.MaxTailBytes)))
+		tail := strings.TrimSpace(termtext.Plain(r.maskedTail(o.attempt.record, run)))
 		if tail != "" {
 			text += ": " + tail[strings.LastIndexByte(tail, '\n')+1:]
 		}

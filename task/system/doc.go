@@ -9,6 +9,7 @@
 //	bytelock     reads files in which another program has locked bytes, which Windows refuses at first
 //	localsock    connects the processes of one user: a Unix socket, or a port with secrets where Windows has none
 //	power        keeps the machine awake, warns before a sleep or shutdown, reads the battery, sets the alarm, and asks for a sleep
+//	umask        gives a task the umask of its caller
 //	firewall     says how to open a port on each system
 //	mswin        how Windows finds and starts programs: the PATH, stubs, network folders, and an administrator's rights
 //	macos        a Mac's permissions, the stubs of its developer tools, and Time Machine
