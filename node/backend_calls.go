@@ -56,7 +56,7 @@ func (m backend) answerWake(_ context.Context, _ task.NodeID, q *transport.WakeR
 	if err != nil {
 		return nil, err
 	}
-	sent, err := discovery.SendWake(table, q.MACs)
+	sent, err := discovery.SendWake(table, m.net.ListenAddr(), q.MACs)
 	return &transport.WakeReply{Sent: sent}, err
 }
 

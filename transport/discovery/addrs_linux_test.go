@@ -43,6 +43,27 @@ func TestOneEndLimitsTheSegmentsOfBoth(t *testing.T) {
 	}
 }
 
+// Before Linux 6.17, a Multipath TCP socket refuses the limit. The test above cannot see that on a later kernel.
+func TestTheListenerIsPlainTCP(t *testing.T) {
+	tcp, udp, err := discovery.ListenPort(t.Context(), netip.MustParseAddrPort("127.0.0.1:0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tcp.Close()
+	defer udp.Close()
+	file, err := tcp.(*net.TCPListener).File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	if got, err := syscall.GetsockoptInt(int(file.Fd()), syscall.SOL_SOCKET, syscall.SO_PROTOCOL); got != syscall.IPPROTO_TCP {
+		t.Errorf("got protocol %d and %v, want TCP", got, err)
+	}
+	if err := transport.CheckSegmentLimit(tcp); err != nil {
+		t.Errorf("the limit is refused: %v", err)
+	}
+}
+
 func segmentSize(t *testing.T, conn net.Conn) int {
 	file, err := conn.(*net.TCPConn).File()
 	if err != nil {

@@ -66,8 +66,11 @@ func WakeMACs(table []Interface) []string {
 }
 
 // SendWake broadcasts Wake-on-LAN packets on all of this machine's IPv4 networks and returns the broadcast addresses used. It fails if no
-// network could be used.
-func SendWake(table []Interface, macs []string) (sent []string, err error) {
+// network could be used, or if the node listens on loopback.
+func SendWake(table []Interface, listen netip.Addr, macs []string) (sent []string, err error) {
+	if listen.IsLoopback() {
+		return nil, fmt.Errorf("this machine sends nothing to the network, because it listens only on %s", listen)
+	}
 	var packets [][]byte
 	for _, text := range macs {
 		mac, err := net.ParseMAC(text)

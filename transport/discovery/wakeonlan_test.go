@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -80,10 +81,25 @@ func TestWakeTargets(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("%v", got)
 	}
-	if _, err := SendWake(table[:1], []string{"02:00:00:00:00:02"}); err == nil {
+	if _, err := SendWake(table[:1], netip.IPv4Unspecified(), []string{"02:00:00:00:00:02"}); err == nil {
 		t.Error("sent to no network")
 	}
-	if _, err := SendWake(nil, []string{"nonsense"}); err == nil {
+	if _, err := SendWake(nil, netip.IPv4Unspecified(), []string{"nonsense"}); err == nil {
 		t.Error("sent to no card")
+	}
+}
+
+func TestANodeOnLoopbackWakesNobody(t *testing.T) {
+	for _, listen := range []string{"127.0.0.1", "::1"} {
+		if _, err := SendWake(nil, netip.MustParseAddr(listen), []string{"02:00:00:00:00:02"}); err == nil || !strings.Contains(err.Error(), listen) {
+			t.Errorf("got %v, want an error that names %s", err, listen)
+		}
+	}
+}
+
+func TestZeroTierOnAMacIsNoLAN(t *testing.T) {
+	table := []Interface{{Name: "feth2157", Up: true, Addrs: []netip.Prefix{netip.MustParsePrefix("10.147.17.5/24")}}}
+	if got := queryTargets(table, netip.IPv4Unspecified(), []uint16{wakePort}); len(got) > 0 {
+		t.Errorf("got broadcasts to %v, want none", got)
 	}
 }
