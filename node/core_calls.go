@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -114,5 +115,16 @@ func (c *Core) sendForLeader(ctx context.Context, from task.NodeID, q *transport
 		return nil, task.ErrNotFound
 	}
 	n.Repeat = true
-	return &struct{}{}, c.parts.Notifier.Notify(ctx, ch, n)
+	return &struct{}{}, c.notifyOnce(ctx, ch, n)
+}
+
+// notifyOnce sends a message that another machine would try after a failure. That machine would repeat it to the recipients that have it,
+// so a partial delivery counts as a success.
+func (c *Core) notifyOnce(ctx context.Context, ch task.Channel, n task.Notification) error {
+	err := c.parts.Notifier.Notify(ctx, ch, n)
+	if _, isPartial := errors.AsType[*task.PartlyDeliveredError](err); isPartial {
+		c.parts.Log.Warn("cannot deliver a notification", "channel", ch.Name, "message", n.ID, "error", err)
+		return nil
+	}
+	return err
 }

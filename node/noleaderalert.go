@@ -62,7 +62,7 @@ func (o *noLeaderAlert) check(ctx context.Context) {
 	if o.ask(ctx, others) == 0 {
 		sent := false
 		for _, ch := range to {
-			sent = p.Notifier.Notify(ctx, ch, n) == nil || sent
+			sent = o.core.notifyOnce(ctx, ch, n) == nil || sent
 		}
 		if !sent {
 			return // sending failed; the next check or another machine will retry

@@ -34,9 +34,19 @@ func TestASilentChannelDelaysNoOther(t *testing.T) {
 
 func TestAPartlyDeliveredMessageIsShownAndNotRepeated(t *testing.T) {
 	withChannels(t, map[string]string{"mail": "smtp://mail"}, func(a alerting) {
-		a.answers("mail", &task.PartlyDeliveredError{Err: errors.New("no such user")})
+		a.answers("mail", &task.PartlyDeliveredError{Err: errors.New("no such user"), IsFinal: true})
 		a.endJobs("mail", 1)
 		a.after(time.Minute, "mail", 1, "no such user")
+	})
+}
+
+// Another member does not know who has the message, and the queue holds back the next message of its group.
+func TestAPartlyDeliveredMessageIsRetriedBrieflyAndNeverRelayed(t *testing.T) {
+	withChannels(t, map[string]string{"mail": "smtp://mail"}, func(a alerting) {
+		a.relays = func(int) bool { return true }
+		a.answers("mail", &task.PartlyDeliveredError{Err: errors.New("try later")})
+		a.endJobs("mail", 1)
+		a.after(2*time.Hour, "mail", len(retryDelays)+1, "try later")
 	})
 }
 

@@ -168,6 +168,9 @@ func (w *Watch) Alerts(v *plan.View, wall time.Time, facts Facts) (out []fsm.Com
 			c.Action = fsm.AlertForget
 		}
 		out = append(out, c)
+		if c.Action == fsm.AlertForget {
+			out = append(out, resolveIncidents(a, al)...)
+		}
 	}
 	w.seen, w.over = seen, over
 	return append(out, l.excuseRuns()...)

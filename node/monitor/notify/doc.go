@@ -3,9 +3,9 @@
 // A Sender makes one attempt to deliver one message. The leader decides what to send and when to retry. It gives every message an id, so
 // that receivers can drop duplicates. The channel's URL selects the kind of delivery:
 //
-//   - URLs of ntfy, Slack, Discord, Telegram and similar services are handled by the shoutrrr library.
-//   - Mail and Teams have the library's URLs, but are sent by this package. The library cannot interrupt a silent mail server, and its
-//     cards for Teams show a task's output as Markdown.
+//   - URLs of mail, ntfy, Slack, Discord, Telegram and similar services are handled by the shoutrrr library, one recipient at a time.
+//   - PagerDuty and Opsgenie get one event for each alert, with a key by which its end resolves the incident.
+//   - Teams has the library's URLs, but is sent by this package, because the library's cards show a task's output as Markdown.
 //   - A group robot of DingTalk, WeCom or Feishu gets a text message in its own JSON, and its answer says whether it has accepted it.
 //   - Any other HTTP or HTTPS URL is a webhook, which receives the message as JSON. Only the status of its answer counts.
 //   - "job:…" submits a job that gets the message in environment variables.
@@ -17,7 +17,7 @@
 //
 //   - If the service refuses the message or does not respond within 10 seconds, Notify returns an error.
 //   - If the service asks for a pause or answers 429, the error is a task.RetryLaterError.
-//   - If a mail reaches only some addresses, a retry goes to the others alone.
+//   - If a message reaches only some recipients, the error is a task.PartlyDeliveredError, and a retry by this Sender goes to the others alone.
 //   - If the service redirects, Notify returns an error, because the message could be lost or reach a stranger.
 //   - If a response or a library quotes the URL, its secret parts are removed from the error.
 package notify

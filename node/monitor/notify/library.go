@@ -17,6 +17,7 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/telegram"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/wecom"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/zulip"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/incident/opsgenie"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/incident/pagerduty"
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/bark"
@@ -110,6 +111,8 @@ func clientFor(kind string) types.Service {
 		return new(signalgrid.Service)
 	case "slack":
 		return new(slack.Service)
+	case "smtp":
+		return new(smtp.Service)
 	case "teams":
 		return new(teams.Service)
 	case "telegram":

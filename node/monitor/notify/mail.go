@@ -1,131 +1,88 @@
 package notify
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"html"
-	"io"
-	"mime"
-	"mime/multipart"
-	"mime/quotedprintable"
-	"net/mail"
 	"net/textproto"
-	"net/url"
-	"slices"
 	"strings"
-	"sync"
-	"time"
 
-	mailconfig "github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
-
-	"lanjobs/task"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
+	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 )
 
-// mail sends one mail to each address that does not have the message yet. A refused address does not keep the mail from the others.
-func (s *Sender) mail(ctx context.Context, pasted string, to *url.URL, n *task.Notification, m message) error {
-	server, err := newMailServer(pasted, to)
-	if err != nil {
+// htmlMail keeps a task's output from becoming markup. The library would send the text as it is.
+const htmlMail = "<pre>{{.message | html}}</pre>"
+
+// mail sends a message to the one address of a service.
+func (c *call) mail(ctx context.Context, service *smtp.Service, m message) error {
+	if err := service.SetTemplateString("HTML", htmlMail); err != nil {
 		return err
 	}
-	session, err := server.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer session.close()
-	var refused error
-	delivered, final := false, true
-	for i, address := range server.ToAddresses {
-		id := mailID(n, pasted, address, server.FromAddress)
-		if s.mailed.has(id) {
-			delivered = true
-			continue
-		}
-		err := session.send(address, compose(server.Config, address, id, m, s.clock.Wall().In(s.zone)))
-		reply, answered := errors.AsType[*textproto.Error](err)
-		switch {
-		case err == nil:
-			delivered = true
-			s.mailed.add(id)
-		case !answered:
-			return server.failed(ctx, "the email", err)
-		default:
-			final = final && reply.Code >= 500
-			if refused == nil { // everybody may read the error, so it names the address by its number
-				refused = server.failed(ctx, fmt.Sprintf("the email to address %d of %d", i+1, len(server.ToAddresses)), err)
-			}
+	params := types.Params{"subject": m.title}
+	err := service.SendContext(ctx, m.text, &params)
+	if failedAt(err, smtp.FailAuthenticating) && service.Config.Auth == smtp.AuthPlain && !options(c.to).Has("auth") {
+		params["auth"] = "Login" // some servers, such as Microsoft's, lack the library's default, PLAIN
+		second := service.SendContext(ctx, m.text, &params)
+		if !failedAt(second, smtp.FailAuthenticating) || replyCode(second) == wrongPassword && replyCode(err) != wrongPassword {
+			err = second
 		}
 	}
-	if refused != nil && delivered && final {
-		return &task.PartlyDeliveredError{Err: refused}
+	if err == nil || failedAt(err, smtp.FailClosingSession) { // the server has accepted the mail before that
+		return nil
 	}
-	return refused
+	return c.mailProblem(ctx, err)
 }
 
-// mailID returns the Message-ID of a mail. It stays the same in a retry, so that mailboxes can drop the duplicate. The id of the notification
-// is not enough for that: it can come again in a new cluster of the same name.
-func mailID(n *task.Notification, pasted, to, from string) string {
-	about := string(n.Ended.Job)
-	if len(n.Alerts) > 0 {
-		about = n.Alerts[0].Since.Time().Format("2006-01-02 15:04") // without a leader, the seconds are an estimate
-	} else if n.Kind == task.NotifyTest {
-		about = rand.Text()
+// wrongPassword is the code with which a mail server refuses a login.
+const wrongPassword = 535
+
+// replyCode returns the code of a mail server's refusal, or 0.
+func replyCode(err error) int {
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
+		return reply.Code
 	}
-	sum := sha256.Sum256([]byte(strings.Join([]string{n.ID, about, task.SecretURL(pasted).String(), to}, "\n")))
-	return fmt.Sprintf("<%x@%s>", sum[:16], from[strings.LastIndexByte(from, '@')+1:])
+	return 0
 }
 
-// compose returns a mail with its headers.
-func compose(c *mailconfig.Config, to, id string, m message, now time.Time) []byte {
-	from := c.FromAddress
-	if strings.Contains(from, "@") { // a relay in one's own network may take a bare user name
-		from = (&mail.Address{Name: c.FromName, Address: from}).String()
+// mailProblem converts an error of the library into one that has advice and no secrets.
+func (c *call) mailProblem(ctx context.Context, err error) error {
+	host := c.to.Hostname()
+	reply, isRefused := errors.AsType[*textproto.Error](err)
+	isLogin := failedAt(err, smtp.FailAuthenticating)
+	switch {
+	case isRefused && isLogin:
+		return fmt.Errorf("%s refused the login: %d %s", host, reply.Code, line(redact(reply.Msg, c.pasted), maxReason))
+	case isRefused:
+		refusal := fmt.Errorf("%s refused the email: %d %s", host, reply.Code, line(redact(reply.Msg, c.pasted), maxReason))
+		if reply.Code >= 500 {
+			return finalError{refusal}
+		}
+		return refusal
+	case errors.Is(err, smtp.ErrServerNoStartTLS):
+		return invalid(host+" offers no encryption.", "To send without it, add &requirestarttls=no to the URL.")
+	case isLogin && strings.Contains(err.Error(), "unencrypted connection"): // net/smtp has no sentinel for it
+		return invalid("the password is not sent to "+host+" without encryption.", "Turn on TLS in the server, or leave the user and the password out of the URL.")
+	case ctx.Err() != nil:
+		err = context.Cause(ctx)
 	}
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "From: %s\r\nTo: %s\r\nSubject: %s\r\nDate: %s\r\nMessage-ID: %s\r\nAuto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n",
-		from, to, mime.QEncoding.Encode("utf-8", m.title), now.Format(time.RFC1123Z), id)
-	if !c.UseHTML {
-		b.WriteString("Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n")
-		writeQuoted(&b, m.text)
-		return b.Bytes()
+	return unreachable(host, err, c.pasted, tlsAdvice{
+		plain:      "For STARTTLS, write smtp:// instead of smtps://.",
+		selfSigned: "To accept any certificate, add &skiptlsverify=yes to the URL.",
+	})
+}
+
+// failedAt reports whether an error of the library names a step of the mail session. The library does not export the type of its steps.
+func failedAt[Step comparable](err error, step Step) bool {
+	type failure interface {
+		error
+		ID() Step
 	}
-	parts := multipart.NewWriter(&b)
-	fmt.Fprintf(&b, "Content-Type: multipart/alternative; boundary=%s\r\n\r\n", parts.Boundary())
-	for _, p := range []struct{ kind, text string }{{"plain", m.text}, {"html", "<pre>" + html.EscapeString(m.text) + "</pre>"}} {
-		w, _ := parts.CreatePart(textproto.MIMEHeader{"Content-Type": {"text/" + p.kind + "; charset=utf-8"}, "Content-Transfer-Encoding": {"quoted-printable"}})
-		writeQuoted(w, p.text)
+	for {
+		f, found := errors.AsType[failure](err)
+		if !found || f.ID() == step {
+			return found
+		}
+		err = errors.Unwrap(f)
 	}
-	_ = parts.Close()
-	return b.Bytes()
-}
-
-// writeQuoted writes a text as quoted-printable. It ignores errors, because w writes to memory.
-func writeQuoted(w io.Writer, text string) {
-	q := quotedprintable.NewWriter(w)
-	_, _ = io.WriteString(q, text+"\n")
-	_ = q.Close()
-}
-
-// maxMailed is how many mails are remembered. When there are more, the oldest is forgotten, and a retry may send it again.
-const maxMailed = 1000
-
-// mailed remembers the ids of the mails that a server has accepted.
-type mailed struct {
-	mu  sync.Mutex
-	ids []string
-}
-
-func (m *mailed) has(id string) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return slices.Contains(m.ids, id)
-}
-
-func (m *mailed) add(id string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.ids = append(m.ids[max(0, len(m.ids)-maxMailed+1):], id)
 }

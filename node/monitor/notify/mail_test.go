@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"mime"
-	"mime/quotedprintable"
 	"net"
 	"net/mail"
 	"net/textproto"
@@ -67,6 +66,8 @@ func (p *postbox) talk(conn net.Conn) {
 			reply = "550 no such user"
 		case word == "RCPT" && strings.Contains(command, "late@") && !p.delayed:
 			reply, p.delayed = "450 try later", true
+		case word == "QUIT":
+			reply = "421 busy" // the mails are accepted all the same
 		case word == "DATA":
 			_ = c.PrintfLine("354 go on")
 			text, _ := c.ReadDotBytes()
@@ -84,8 +85,9 @@ func (p *postbox) received() (to []string, mails []*mail.Message) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, m := range p.mails {
-		to = append(to, m.Header.Get("To"))
+		to = append(to, strings.Trim(m.Header.Get("To"), "<>"))
 	}
+	slices.Sort(to)
 	return to, slices.Clone(p.mails)
 }
 
@@ -102,13 +104,10 @@ func TestMail(t *testing.T) {
 	}
 	h := mails[0].Header
 	subject, _ := new(mime.WordDecoder).DecodeHeader(h.Get("Subject"))
-	if subject != "Büro: backup failed, exit 12 on nas" || h.Get("To") != "anna+lan@example.org" || h.Get("From") != `"lanjobs" <nas@example.org>` {
+	if subject != "Büro: backup failed, exit 12 on nas" || h.Get("To") != "<anna+lan@example.org>" || h.Get("From") != `"lanjobs" <nas@example.org>` {
 		t.Errorf("the header is %q", h)
 	}
-	if id := h.Get("Message-ID"); !strings.HasSuffix(id, "@example.org>") || id != mails[1].Header.Get("Message-ID") {
-		t.Errorf("one message has the ids %q and %q", id, mails[1].Header.Get("Message-ID"))
-	}
-	if text, _ := io.ReadAll(quotedprintable.NewReader(mails[0].Body)); !strings.Contains(string(text), "  Größe <b>\n  .\nRun it again") {
+	if text, _ := io.ReadAll(mails[0].Body); !strings.Contains(string(text), "  Größe <b>\n  .\nRun it again") {
 		t.Errorf("the text is\n%s", text)
 	}
 	if text, _ := io.ReadAll(mails[1].Body); !strings.Contains(string(text), "&lt;b&gt;") {
@@ -140,10 +139,10 @@ func TestMailAddresses(t *testing.T) {
 	p := &postbox{}
 	expect(t, realSender(""), "smtp://"+serve(t, p.talk)+"?requirestarttls=no&from=nas+jobs&to=root,a+b@x.org,%20c%2Bd@x.org", aTest, "")
 	to, mails := p.received()
-	if !slices.Equal(to, []string{"root", "a+b@x.org", "c+d@x.org"}) {
+	if !slices.Equal(to, []string{"a+b@x.org", "c+d@x.org", "root@localhost"}) {
 		t.Fatalf("mails went to %q", to)
 	}
-	if from := mails[0].Header.Get("From"); from != "nas+jobs" {
+	if from := mails[0].Header.Get("From"); from != `"lanjobs" <nas+jobs@localhost>` {
 		t.Errorf("the mail is from %q", from)
 	}
 }
@@ -153,10 +152,7 @@ func TestMailOptions(t *testing.T) {
 	for _, option := range []string{"Subject=a", "title=a", "timeout=5s", "clienthost=auto", "encryption=None", "starttls=no", "useStartTLS=no", "skiptlsverify=yes"} {
 		expect(t, realSender(""), pasted+option, aTest, "")
 	}
-	for _, key := range []string{"clientid", "clientsecret", "refreshtoken", "tokenurl", "scopes", "colour"} {
-		expect(t, realSender(""), pasted+key+"=s3cret", aTest, "does not support")
-	}
-	for _, option := range []string{"auth=magic", "usehtml=perhaps", "from="} {
+	for _, option := range []string{"auth=magic", "usehtml=perhaps", "from=", "colour=red"} {
 		expect(t, realSender(""), pasted+option, aTest, "this URL is not accepted")
 	}
 }
@@ -167,8 +163,10 @@ func TestEachAddressGetsAMailOnce(t *testing.T) {
 	s := realSender("")
 	for try, want := range [][]string{{"a@x.org", "d@x.org"}, {"a@x.org", "d@x.org", "late@x.org"}} {
 		err := s.Notify(t.Context(), ch, backupFailed)
-		_, final := errors.AsType[*task.PartlyDeliveredError](err)
-		if to, _ := p.received(); !slices.Equal(to, want) || err == nil || !strings.Contains(err.Error(), "address 2 of 4: 550") || final != (try == 1) {
+		partly, ok := errors.AsType[*task.PartlyDeliveredError](err)
+		final := ok && partly.IsFinal
+		problem := []string{"recipient 3 of 4: 127.0.0.1 refused the email: 450", "recipient 2 of 4: 127.0.0.1 refused the email: 550"}[try]
+		if to, _ := p.received(); !slices.Equal(to, want) || err == nil || !strings.Contains(err.Error(), problem) || final != (try == 1) {
 			t.Errorf("try %d: mails to %q; final: %v; %v", try, to, final, err)
 		}
 	}

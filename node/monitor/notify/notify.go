@@ -18,25 +18,28 @@ const sendTimeout = 10 * time.Second
 
 // Config holds the dependencies of a Sender.
 type Config struct {
-	API   http.RoundTripper // this node's API, used to read job output and to submit jobs
-	Clock task.Clock
-	Zone  *time.Location // the time zone for times in messages
+	API     http.RoundTripper // this node's API, used to read job output and to submit jobs
+	Clock   task.Clock
+	Zone    *time.Location // the time zone for times in messages
+	Cluster string         // the id of the cluster, for the keys of incidents; "" on a standalone node
 }
 
 // Sender delivers alert messages to channels such as chats, mailboxes and webhooks.
 type Sender struct {
-	api      *transport.APIClient
-	clock    task.Clock
-	zone     *time.Location
-	web      *http.Client
-	trusting *http.Client // accepts any certificate; only for channels whose URL asks for that
-	brokers  sync.Map     // for each MQTT broker a chan struct{}, which is full while a message is sent to it
-	mailed   mailed
+	api       *transport.APIClient
+	clock     task.Clock
+	zone      *time.Location
+	web       *http.Client
+	trusting  *http.Client // accepts any certificate; only for channels whose URL asks for that
+	brokers   sync.Map     // for each MQTT broker a chan struct{}, which is full while a message is sent to it
+	cluster   string
+	logins    matrixLogins
+	delivered deliveredParts
 }
 
 // New returns a Sender whose HTTP clients do not follow redirects.
 func New(c Config) *Sender {
-	return &Sender{api: transport.NewAPIClient(c.API), clock: c.Clock, zone: c.Zone, web: newClient(false), trusting: newClient(true)}
+	return &Sender{api: transport.NewAPIClient(c.API), clock: c.Clock, zone: c.Zone, cluster: c.Cluster, web: newClient(false), trusting: newClient(true)}
 }
 
 func newClient(anyCertificate bool) *http.Client {
@@ -64,7 +67,8 @@ func (s *Sender) deliver(ctx context.Context, c task.Channel, n task.Notificatio
 	defer cancel()
 	pasted := c.URL.Reveal()
 	output, now := s.lastOutput(ctx, &n), s.clock.Wall().In(s.zone)
-	in := func(f form) message { return write(&n, output, now, f) }
+	writeAny := func(n *task.Notification, f form) message { return write(n, output, now, f) }
+	in := func(f form) message { return writeAny(&n, f) }
 	switch kind, rest, _ := strings.Cut(pasted, ":"); kind {
 	case "job":
 		return "", s.submit(ctx, rest, &n, in(form{}))
@@ -79,10 +83,12 @@ func (s *Sender) deliver(ctx context.Context, c task.Channel, n task.Notificatio
 		return s.webhook(ctx, to, pasted, &n, in)
 	case to.Scheme == "teams":
 		return "", s.teams(ctx, to, &n, in(form{}))
-	case to.Scheme == "smtp":
-		return "", s.mail(ctx, pasted, to, &n, in(form{}))
 	}
-	return "", s.service(ctx, pasted, to, &n, in(serviceForm(to)))
+	library := &call{Sender: s, channel: c.Name, pasted: pasted, to: to, n: &n, write: writeAny}
+	if c.HasIncidents() {
+		return "", library.incidents(ctx)
+	}
+	return "", library.send(ctx)
 }
 
 // lastOutput returns the last output of the failed jobs in a message. It has a short timeout, so that it cannot delay the message much.

@@ -172,7 +172,7 @@ func TestRealMailServer(t *testing.T) {
 	for pasted, want := range map[string]string{
 		"smtp://" + user + "{plain}?to=a@x.org&skiptlsverify=yes":                   "",
 		"smtps://" + user + "{secure}?to=b@x.org&skiptlsverify=yes&auth=Login":      "",
-		"smtp://" + user + "{plain}?to=c@x.org,bad@x.org,d@x.org&skiptlsverify=yes": "address 2 of 3: 550",
+		"smtp://" + user + "{plain}?to=c@x.org,bad@x.org,d@x.org&skiptlsverify=yes": "refused the email: 550",
 		"smtp://" + user + "{plain}?to=e@x.org":                                     "add &skiptlsverify=yes",
 		"smtps://" + user + "{plain}?to=f@x.org":                                    "write smtp://",
 		"smtp://anna:wrong@{plain}?to=g@x.org&skiptlsverify=yes":                    "refused the login: 535",
@@ -185,7 +185,7 @@ func TestRealMailServer(t *testing.T) {
 		header, _ := os.ReadFile(name)
 		_, rest, _ := strings.Cut(string(header), " To: ")
 		to, _, _ := strings.Cut(rest, "\n")
-		got = append(got, to)
+		got = append(got, strings.Trim(to, "<>"))
 	}
 	if slices.Sort(got); !slices.Equal(got, []string{"a@x.org", "b@x.org", "c@x.org", "d@x.org"}) {
 		t.Errorf("the server has mails to %q", got)

@@ -135,8 +135,7 @@ func (s *Sender) tellRobot(ctx context.Context, r *robot, to *url.URL, n *task.N
 
 // keepingPause returns a robot's refusal. If the error of the HTTP status calls for a pause, the result does too.
 func keepingPause(refusal, status error) error {
-	_, needsPause := errors.AsType[*task.RetryLaterError](status)
-	if !needsPause || namesPause(refusal) {
+	if !needsPause(status) || namesPause(refusal) {
 		return refusal
 	}
 	tooMany := &task.RetryLaterError{Err: errors.New("it gets too many requests")}

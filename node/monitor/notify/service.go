@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/matrix"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 
 	"lanjobs/task"
@@ -34,34 +36,96 @@ func kindOf(to *url.URL) string {
 	return kind
 }
 
-// service sends a message with the shoutrrr library. The library cannot be interrupted, so it runs in a goroutine. That goroutine ends soon
-// after ctx, because its HTTP requests use ctx and its other connections have timeouts.
-func (s *Sender) service(ctx context.Context, pasted string, to *url.URL, n *task.Notification, m message) error {
-	e := s.serviceExchange(ctx, pasted, to, n)
-	done := make(chan error, 1)
-	go func() {
-		release, err := s.awaitBroker(ctx, to)
-		if err == nil {
-			defer release()
-			err = sendWithLibrary(e, to, m)
-		}
-		done <- err
-	}()
-	var err error
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		err = context.Cause(ctx)
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		return dotLocal(unreachable(kindOf(to), err, pasted, tlsAdvice{}), to.Hostname(), err)
-	}
-	return err
+// call is one try to deliver a message through the shoutrrr library.
+type call struct {
+	*Sender
+	channel string
+	pasted  string   // the channel's URL, which must not appear in errors
+	to      *url.URL // that URL in the library's format
+	n       *task.Notification
+	write   func(*task.Notification, form) message
 }
 
-// serviceExchange returns the HTTP client for the library. It replaces the library's own, so it must follow the URL's options for TLS.
-func (s *Sender) serviceExchange(ctx context.Context, pasted string, to *url.URL, n *task.Notification) *exchange {
-	e := s.exchange(ctx, pasted, n)
+// send sends the message to each recipient of the channel.
+func (c *call) send(ctx context.Context) error {
+	service, err := c.locate()
+	if err != nil {
+		return err
+	}
+	m := c.write(c.n, serviceForm(c.to))
+	if rooms, ok := service.(*matrix.Service); ok {
+		return c.matrix(ctx, rooms, m)
+	}
+	list := recipientList(service)
+	if list == nil || len(*list) == 0 {
+		return c.sendOne(ctx, service, m)
+	}
+	recipients := distinct(*list)
+	return c.toEach(ctx, recipients, func(ctx context.Context, i int) error {
+		one, err := c.locate()
+		if err != nil {
+			return err
+		}
+		*recipientList(one) = []string{recipients[i]}
+		return c.sendOne(ctx, one, m)
+	})
+}
+
+// locate returns a new service for the channel's URL. It gets no logger, because it would log secret URLs.
+func (c *call) locate() (types.Service, error) {
+	service, err := locate(c.to.String())
+	if err != nil {
+		detail := "this URL is not accepted: " + line(redact(err.Error(), c.pasted), maxReason) + "."
+		return nil, invalid(detail, "See the supported URLs: "+paste.Command("lanjobs alerts channel add --help"))
+	}
+	return service, nil
+}
+
+// sendOne sends a message through a service that makes one delivery of it.
+func (c *call) sendOne(ctx context.Context, service types.Service, m message) error {
+	if mail, ok := service.(*smtp.Service); ok {
+		return c.mail(ctx, mail, m)
+	}
+	e := c.exchange(ctx)
+	release, err := c.awaitBroker(ctx, c.to)
+	if err == nil {
+		defer release()
+		err = sendWith(ctx, service, e, m, paramsOf(c.to, m))
+	}
+	return c.problem(e, err)
+}
+
+// sendWith sends a message through a service and an HTTP client, and closes the service.
+func sendWith(ctx context.Context, service types.Service, client types.HTTPClient, m message, params types.Params) error {
+	if closer, ok := service.(io.Closer); ok {
+		defer closer.Close()
+	}
+	if setter, ok := service.(types.HTTPClientSetter); ok {
+		setter.SetHTTPClient(client)
+	}
+	text := m.whole()
+	if _, has := params.Title(); has {
+		text = m.text
+	}
+	return service.(types.ContextSender).SendContext(ctx, text, &params)
+}
+
+// problem returns what users read about an exchange, for which the library has returned err.
+func (c *call) problem(e *exchange, err error) error {
+	switch {
+	case e.problem != nil || err == nil:
+		return e.problem
+	case e.ctx.Err() != nil:
+		cause := context.Cause(e.ctx)
+		return dotLocal(unreachable(kindOf(c.to), cause, c.pasted, tlsAdvice{}), c.to.Hostname(), cause)
+	}
+	return dotLocal(errors.New(line(kindOf(c.to)+": "+redact(err.Error(), c.pasted), maxReason)), c.to.Hostname(), err)
+}
+
+// exchange returns the HTTP client for the library. It replaces the library's own, so it must follow the URL's options for TLS.
+func (c *call) exchange(ctx context.Context) *exchange {
+	s, to := c.Sender, c.to
+	e := s.exchange(ctx, c.pasted, c.n)
 	e.advice = tlsAdvice{}
 	joiner := "?"
 	if to.RawQuery != "" {
@@ -96,32 +160,6 @@ func (s *Sender) awaitBroker(ctx context.Context, to *url.URL) (release func(), 
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-}
-
-// sendWithLibrary sends one message. The library gets no logger, because it would log secret URLs.
-func sendWithLibrary(e *exchange, to *url.URL, m message) error {
-	service, err := locate(to.String())
-	if err != nil {
-		return notAccepted(err, e.secret)
-	}
-	if closer, ok := service.(io.Closer); ok {
-		defer closer.Close()
-	}
-	if setter, ok := service.(types.HTTPClientSetter); ok {
-		setter.SetHTTPClient(e)
-	}
-	text, params := m.whole(), paramsOf(to, m)
-	if _, has := params.Title(); has {
-		text = m.text
-	}
-	if err = service.Send(text, &params); err != nil && e.problem == nil {
-		return dotLocal(errors.New(line(kindOf(to)+": "+redact(err.Error(), e.secret), maxReason)), to.Hostname(), err)
-	}
-	return e.problem
-}
-
-func notAccepted(err error, secret string) error {
-	return invalid("this URL is not accepted: "+line(redact(err.Error(), secret), maxReason)+".", "See the supported URLs: "+paste.Command("lanjobs alerts channel add --help"))
 }
 
 // Gotify's app shows no notification for priority 0, which is the library's default.

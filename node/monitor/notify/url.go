@@ -72,7 +72,7 @@ func mailURL(u *url.URL) (*url.URL, error) {
 	for address := range strings.SplitSeq(strings.Join(slices.Concat(query["to"], query["toaddresses"]), ","), ",") {
 		address = strings.TrimSpace(address)
 		if address != "" {
-			to = append(to, address)
+			to = append(to, withDomain(address))
 		}
 	}
 	if len(to) == 0 {
@@ -92,10 +92,20 @@ func mailURL(u *url.URL) (*url.URL, error) {
 		}
 	}
 	query.Set("to", strings.Join(to, ","))
-	query.Del("toaddresses")
-	query.Del("fromaddress")
+	query.Set("from", withDomain(query.Get("from")))
+	for _, key := range []string{"toaddresses", "fromaddress", "subject", "title", "timeout"} {
+		query.Del(key)
+	}
 	host := net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), port))
 	return &url.URL{Scheme: "smtp", User: u.User, Host: host, Path: "/", RawQuery: query.Encode()}, nil
+}
+
+// withDomain completes an address such as root, which means an account of the mail server. The library refuses it without a domain.
+func withDomain(address string) string {
+	if address == "" || strings.Contains(address, "@") {
+		return address
+	}
+	return address + "@localhost"
 }
 
 // options returns the query of a service's URL with its keys in lower case, because the library ignores their case.

@@ -42,6 +42,7 @@ type exchange struct {
 	clock   task.Clock
 	advice  tlsAdvice
 	problem error
+	status  int    // of the last response
 	answer  []byte // the body of the last response
 }
 
@@ -51,8 +52,8 @@ func (s *Sender) exchange(ctx context.Context, secret string, n *task.Notificati
 
 // Do sends one HTTP request. It implements the HTTP client interface of the shoutrrr library.
 func (e *exchange) Do(r *http.Request) (*http.Response, error) {
-	if _, paused := errors.AsType[*task.RetryLaterError](e.problem); paused {
-		return nil, e.problem // some services of the library retry by themselves
+	if e.problem != nil {
+		return nil, e.problem // some services of the library retry by themselves, which could send a message twice
 	}
 	r = r.WithContext(e.ctx)
 	r.Header.Set("Idempotency-Key", e.id)
@@ -72,7 +73,7 @@ func (e *exchange) Do(r *http.Request) (*http.Response, error) {
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	_ = resp.Body.Close()
 	resp.Body = io.NopCloser(bytes.NewReader(body))
-	e.answer = body
+	e.status, e.answer = resp.StatusCode, body
 	switch {
 	case resp.StatusCode >= 400:
 		e.problem = e.refusal(r.URL.Hostname(), resp, body)
@@ -143,8 +144,11 @@ func (e *exchange) refusal(host string, resp *http.Response, body []byte) error 
 	if wait := min(e.retryAfter(resp.Header, body), maxPause); wait > 0 {
 		return &task.RetryLaterError{Err: fmt.Errorf("%w; it asks for a pause of %s", err, duration.Long(wait.Seconds())), Wait: wait}
 	}
-	if resp.StatusCode == http.StatusTooManyRequests {
+	switch resp.StatusCode {
+	case http.StatusTooManyRequests:
 		return &task.RetryLaterError{Err: err}
+	case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusGone:
+		return finalError{err}
 	}
 	return err
 }
@@ -166,13 +170,14 @@ func (e *exchange) retryAfter(h http.Header, body []byte) time.Duration {
 	}
 	seconds, err := strconv.ParseFloat(h.Get("Retry-After"), 64)
 	if err != nil {
-		var telegram struct {
-			Parameters struct {
+		var asked struct {
+			Matrix   float64 `json:"retry_after_ms"`
+			Telegram struct {
 				RetryAfter float64 `json:"retry_after"`
-			}
+			} `json:"parameters"`
 		}
-		_ = json.Unmarshal(body, &telegram) // other bodies ask for no pause
-		seconds = telegram.Parameters.RetryAfter
+		_ = json.Unmarshal(body, &asked) // other bodies ask for no pause
+		seconds = max(asked.Telegram.RetryAfter, asked.Matrix/1000)
 	}
 	if seconds > 0 {
 		return time.Duration(min(seconds, maxPause.Seconds()) * float64(time.Second))

@@ -19,6 +19,7 @@ func TestAServiceCanAskForAPause(t *testing.T) {
 		{"discord", "1.5", "", 1500 * time.Millisecond},
 		{"slack", "Mon, 21 Dec 2026 12:03:00 GMT", "", 3 * time.Minute},
 		{"telegram", "", `{"ok":false,"parameters":{"retry_after":35}}`, 35 * time.Second},
+		{"webhook", "", `{"errcode":"M_LIMIT_EXCEEDED","retry_after_ms":2000}`, 2 * time.Second},
 		{"ping", "99999999999999999999", "", maxPause},
 		{"ntfy", "soon", "", 0},
 		{"ntfy", "-5", "", 0},
