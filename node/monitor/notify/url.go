@@ -17,7 +17,7 @@ import (
 func serviceURL(pasted string) (*url.URL, error) {
 	u, err := url.Parse(pasted)
 	isComplete := err == nil && u.Scheme != ""
-	if !isComplete || u.Host == "" && u.Scheme != "teams" {
+	if !isComplete || u.Host == "" && !slices.Contains(hostless, u.Scheme) {
 		return nil, cmp.Or(task.SecretURL(pasted).CheckPassword(), errIncompleteURL)
 	}
 	parts := strings.Split(strings.Trim(u.Path, "/"), "/")
@@ -61,6 +61,9 @@ func serviceURL(pasted string) (*url.URL, error) {
 	}
 	return out, nil
 }
+
+// hostless lists the services whose URLs need no host.
+var hostless = []string{"opsgenie", "pagerduty", "teams"}
 
 // workflowHost matches the hosts of Microsoft's workflows, through which messages reach Teams.
 var workflowHost = lazy.Regexp(`\.logic\.azure\.[a-z]+$|\.environment\.api\.powerplatform\.com$`)
