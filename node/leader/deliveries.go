@@ -44,11 +44,11 @@ type dispatcher struct {
 
 // delivery is the retry state of an undelivered notification.
 type delivery struct {
-	busy      bool
-	failed    int
-	isPartial bool           // some recipients have the message, so another member would send it to them again
-	next      time.Duration  // earliest time of the next retry
-	url       task.SecretURL // the URL used last; if the channel's URL changes, the message is retried at once
+	busy    bool
+	failed  int
+	partial int            // tries after which only some recipients had the message; another member would repeat it to those
+	next    time.Duration  // earliest time of the next retry
+	url     task.SecretURL // the URL used last; if the channel's URL changes, the message is retried at once
 }
 
 // channelQueue is the state of the deliveries to one channel.
@@ -69,7 +69,7 @@ type outgoing struct {
 	refusals     int  // the channel's throttle.refusals when this try began
 	isAlone      bool // a throttle allows no other message beside this one
 	onlyRelay    bool // this machine pauses, so only another member may send the message
-	isPartial    bool // as in delivery
+	partial      int  // as in delivery
 	relayTurn    int  // chooses that member
 }
 
@@ -188,8 +188,8 @@ func (d *dispatcher) take(s *fsm.State, q *channelQueue, now time.Duration) *out
 	o.notification.Repeat = m.Number <= d.inherited || state.failed > 0
 	o.refusals = q.throttle.refusals
 	o.isAlone = q.throttle.width(now) == 1
-	o.isPartial = state.isPartial
-	o.onlyRelay = q.throttle.usesRelay(now) && !o.isPartial
+	o.partial = state.partial
+	o.onlyRelay = q.throttle.usesRelay(now) && o.partial == 0
 	o.relayTurn = max(o.failed, o.refusals)
 	if q.throttle.hasRelay {
 		o.relayTurn = q.throttle.relayTurn
@@ -213,7 +213,7 @@ func (d *dispatcher) finish(q *channelQueue, o *outgoing, end tryEnd) (next *out
 	defer d.mu.Unlock()
 	now := d.cfg.Clock.Awake()
 	q.busy--
-	d.deliveries[o.number] = &delivery{failed: o.failed + 1, isPartial: o.isPartial, next: now + retryDelay(o.failed), url: o.channel.URL}
+	d.deliveries[o.number] = &delivery{failed: o.failed + 1, partial: o.partial, next: now + retryDelay(o.failed), url: o.channel.URL}
 	q.throttle.record(o, end, now)
 	if !end.isDone {
 		q.fastURL = ""
@@ -259,10 +259,12 @@ func (d *dispatcher) deliver(ctx context.Context, o *outgoing) (end tryEnd) {
 	end.refusal, _ = errors.AsType[*task.RetryLaterError](err)
 	pause := d.pauseIfAsked(ch, err)
 	partly, isPartial := errors.AsType[*task.PartlyDeliveredError](err)
-	o.isPartial = o.isPartial || isPartial
-	hasHadAllRetries := o.failed >= len(retryDelays) && end.refusal == nil
+	if isPartial {
+		o.partial++
+	}
+	hasHadAllRetries := o.partial > len(retryDelays) && end.refusal == nil
 	keepsFailing := max(o.failed, o.refusals) >= 2
-	mayRelay := err != nil && keepsFailing && pause == 0 && !o.isPartial
+	mayRelay := err != nil && keepsFailing && pause == 0 && o.partial == 0
 	end.isRelayed = mayRelay && d.relay(ctx, o)
 	if err == nil || end.isRelayed {
 		end.isDone = d.recordSuccess(ctx, o)
