@@ -137,18 +137,24 @@ func (h *channelHandlers) list(_ context.Context, q *request) (*apitype.List[tas
 
 // set answers PUT /v1/channels/{ref}: it creates the channel, or updates the fields given in the body.
 func (h *channelHandlers) set(ctx context.Context, q *request, b apitype.ChannelBody) (*task.Channel, error) {
-	if !view.PlainName(q.ref) {
-		return nil, badName("channel", q.ref, "phone")
-	}
-	if b.URL != nil {
-		if err := task.SecretURL(*b.URL).Check(); err != nil {
-			return nil, err
-		}
+	if err := checkChannel(q.ref, b.URL); err != nil {
+		return nil, err
 	}
 	if b.Only != nil {
 		b.Only = new(normalSubject(*b.Only))
 	}
 	return h.put(ctx, q, &fsm.SetChannel{Name: q.ref, URL: b.URL, Min: b.Min, Only: b.Only, By: q.By})
+}
+
+// checkChannel returns an error if a channel cannot have this name or this URL. url may be nil.
+func checkChannel(name string, url *string) error {
+	if !view.PlainName(name) {
+		return badName("channel", name, "phone")
+	}
+	if url == nil {
+		return nil
+	}
+	return task.SecretURL(*url).Check()
 }
 
 // remove answers DELETE /v1/channels/{ref}.
@@ -157,10 +163,19 @@ func (h *channelHandlers) remove(ctx context.Context, q *request) (*task.Channel
 }
 
 // test answers POST /v1/channels/{ref}/test: it sends a test message.
-func (h *channelHandlers) test(ctx context.Context, q *request) (*apitype.TestedChannel, error) {
-	answer, err := h.leader.TestChannel(ctx, q.ref, q.id)
+func (h *channelHandlers) test(ctx context.Context, q *request, b apitype.TestBody) (*apitype.TestedChannel, error) {
+	url := task.SecretURL(b.URL)
+	if url != "" {
+		if err := checkChannel(q.ref, &b.URL); err != nil {
+			return nil, err
+		}
+	}
+	answer, err := h.leader.TestChannel(ctx, q.ref, url, q.id)
 	if err != nil {
 		return nil, err
+	}
+	if url != "" {
+		return &apitype.TestedChannel{Name: q.ref, URL: url, Min: task.SeverityLow, Answer: answer}, nil
 	}
 	ch, err := h.get(ctx, q)
 	if err != nil {

@@ -24,8 +24,8 @@ type Leader interface {
 	// SubmitAll commits jobs in order under new ids. It returns one result and one error per job.
 	SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Result, []error)
 	// TestChannel sends a test message to an alert channel. It returns the start of a webhook's answer, or an error if the receiving service
-	// does not accept the message.
-	TestChannel(ctx context.Context, channel string, id task.RequestID) (answer string, err error)
+	// does not accept the message. A url other than "" is tested instead of the channel's own.
+	TestChannel(ctx context.Context, channel string, url task.SecretURL, id task.RequestID) (answer string, err error)
 	view.Sessions
 }
 

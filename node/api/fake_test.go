@@ -337,7 +337,10 @@ func (c *cluster) SubmitAll(ctx context.Context, jobs []fsm.SubmitJob) ([]fsm.Re
 	return results, errs
 }
 
-func (c *cluster) TestChannel(ctx context.Context, channel string, _ task.RequestID) (string, error) {
+func (c *cluster) TestChannel(ctx context.Context, channel string, url task.SecretURL, _ task.RequestID) (string, error) {
+	if url != "" {
+		return "ok", nil
+	}
 	r, err := c.Propose(ctx, &fsm.FinishNotification{Channel: channel})
 	if err == nil && r.Err != nil {
 		err = r.Err

@@ -182,8 +182,8 @@ func (c *Config) notify(ctx context.Context, ch task.Channel, n task.Notificatio
 }
 
 // TestChannel sends a test notification to a channel, and records the result. It returns the start of a webhook's answer, or the
-// delivery error.
-func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID) (answer string, err error) {
+// delivery error. If url is neither "" nor the channel's own, the test goes there and records nothing.
+func (l *Leader) TestChannel(ctx context.Context, name string, url task.SecretURL, id task.RequestID) (answer string, err error) {
 	t, err := l.awaitTerm(ctx)
 	if err != nil {
 		return "", err
@@ -196,6 +196,10 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		}
 		n.Cluster = s.PublicName()
 	})
+	isUnsaved := url != "" && (ch == nil || ch.URL != url)
+	if isUnsaved {
+		ch = &task.Channel{Name: name, URL: url}
+	}
 	switch {
 	case ch == nil:
 		return "", task.NewProblem(task.ErrNotFound, "there is no channel "+name, "All channels: "+paste.Command("lanjobs alerts channel ls"))
@@ -207,8 +211,12 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 	defer cancel()
 	answer, failure := l.cfg.Notifier.Test(bound, *ch, n)
 	done := &fsm.FinishNotification{Channel: name, Problem: problemOf(failure)}
-	if _, err := t.propose(ctx, done); err != nil {
-		return "", err
+	hint := "Nothing has changed. Correct the URL, and try again."
+	if !isUnsaved {
+		hint = "Set another URL: " + paste.Command("lanjobs alerts channel add %s URL", name)
+		if _, err := t.propose(ctx, done); err != nil {
+			return "", err
+		}
 	}
 	if failure != nil {
 		what := "the test notification was not delivered: "
@@ -219,7 +227,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, id task.RequestID
 		if answer != "" {
 			what = strings.TrimSuffix(what, ".") + ". It answered: " + answer
 		}
-		return "", task.NewProblem(task.ErrConflict, what, "Set another URL: "+paste.Command("lanjobs alerts channel add %s URL", name))
+		return "", task.NewProblem(task.ErrConflict, what, hint)
 	}
 	return answer, nil
 }

@@ -157,15 +157,28 @@ func TestRefusedHeartbeatIsShownUntilOneIsAccepted(t *testing.T) {
 
 func TestOnlyTheTesterSeesAWebhooksAnswer(t *testing.T) {
 	withChannels(t, map[string]string{"hook": "https://hook"}, func(a alerting) {
-		if answer, err := a.l.TestChannel(context.Background(), "hook", "r1"); answer != "private words" || err != nil {
+		if answer, err := a.l.TestChannel(context.Background(), "hook", "", "r1"); answer != "private words" || err != nil {
 			t.Errorf("an accepted test gives %q, %v", answer, err)
 		}
 		a.after(0, "hook", 1, "")
 		a.answers("hook", errors.New("hook answered 500"))
-		if _, err := a.l.TestChannel(context.Background(), "hook", "r2"); err == nil || !strings.Contains(err.Error(), "500. It answered: private words") {
+		if _, err := a.l.TestChannel(context.Background(), "hook", "", "r2"); err == nil || !strings.Contains(err.Error(), "500. It answered: private words") {
 			t.Errorf("a refused test gives %v", err)
 		}
 		a.after(0, "hook", 2, "hook answered 500")
+	})
+}
+
+func TestAnUnsavedURLIsTestedWithoutARecord(t *testing.T) {
+	withChannels(t, map[string]string{"hook": "https://hook"}, func(a alerting) {
+		if _, err := a.l.TestChannel(a.t.Context(), "new", "https://new", "r1"); err != nil {
+			t.Errorf("a channel that does not exist yet gives %v", err)
+		}
+		a.answers("hook", errors.New("hook answered 500"))
+		if _, err := a.l.TestChannel(a.t.Context(), "hook", "https://wrong", "r2"); err == nil {
+			t.Error("got no error for a refused test")
+		}
+		a.after(0, "hook", 1, "")
 	})
 }
 

@@ -81,12 +81,13 @@ func newSilence(form url.Values) apitype.SilenceBody {
 
 const channelWorks = "The service has accepted a test message. Check that it has arrived."
 
-// addChannel adds or changes a channel and tests it at once.
+// addChannel tests a URL, and adds or changes the channel only if the test passes.
 func addChannel(v *visit) {
 	form := v.r.PostForm
 	name := form.Get("name")
+	tested := v.send(apitype.TestChannel.At(name).With(apitype.TestBody{URL: form.Get("url")}), "-test")
 	v.send(apitype.SetChannel.At(name).With(apitype.ChannelBody{URL: new(form.Get("url")), Min: new(task.Severity(form.Get("min")))}), "")
-	v.confirmTest(v.send(apitype.TestChannel.At(name), "-test"))
+	v.confirmTest(tested)
 }
 
 func testChannel(v *visit) { v.confirmTest(v.send(apitype.TestChannel.At(v.r.PathValue("ref")), "")) }

@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-func TestAPageAddsAndTestsAChannel(t *testing.T) {
+func TestAPageTestsAChannelBeforeItAddsIt(t *testing.T) {
 	api := &fakeAPI{role: "admin"}
 	form := url.Values{"name": {"phone"}, "url": {"https://ntfy.sh/x"}, "min": {"low"}, "back": {"/alerts"}}
 	r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1:7421/channels", strings.NewReader(form.Encode()))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	w := httptest.NewRecorder()
 	site(api).ServeHTTP(w, r)
-	if want := []string{"PUT /v1/channels/phone", "POST /v1/channels/phone/test"}; w.Code != http.StatusSeeOther || !slices.Equal(api.asked, want) {
+	if want := []string{"POST /v1/channels/phone/test", "PUT /v1/channels/phone"}; w.Code != http.StatusSeeOther || !slices.Equal(api.asked, want) {
 		t.Errorf("%d, asked %q, want %q", w.Code, api.asked, want)
 	}
 }

@@ -153,7 +153,7 @@ var (
 	GetChannel    = route[None, task.Channel]("GET /v1/channels/{ref}")
 	SetChannel    = route[ChannelBody, task.Channel]("PUT /v1/channels/{ref}")
 	DeleteChannel = route[None, task.Channel]("DELETE /v1/channels/{ref}")
-	TestChannel   = route[None, TestedChannel]("POST /v1/channels/{ref}/test")
+	TestChannel   = route[TestBody, TestedChannel]("POST /v1/channels/{ref}/test")
 )
 
 // Access to the cluster.
