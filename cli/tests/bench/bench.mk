@@ -1,9 +1,9 @@
 # The Makefile includes this file. README.md says what each benchmark measures.
 
 ##@ Benchmarks
-.PHONY: compare bench bench-readme bench-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu screenshots
+.PHONY: compare bench bench-readme bench-files bench-small-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu screenshots
 
-compare bench bench-readme bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare bench bench-readme bench-small-files bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
 	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
 
@@ -15,6 +15,9 @@ bench-readme: build ## the README's table, beside ffmpeg, GNU parallel and xargs
 
 bench-files: ## file transfers beside rsync, scp and cp (as root; needs rsync, sshd and 20 GB; one part: RUN=small)
 	$(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestFileSpeed/$(RUN)' -timeout 1h
+
+bench-small-files: build ## tasks with small files, and get, beside xargs, cp and GNU parallel (Linux; needs parallel; one part: RUN=each, job or get; fewer files: SCALE=0.1)
+	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestSmallFiles/$(RUN)' -timeout 1h
 
 bench-rows: ## a table whose rows name their files, beside --each (as root; needs 9 GB; smaller files: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run TestRowFiles -timeout 1h

@@ -28,10 +28,10 @@ func TestReadme(t *testing.T) {
 	needAll(t, "awk", "ffmpeg", "ffprobe", "ip", "nft", "parallel", "taskset", "tc", "xargs")
 	b := newBench(t)
 	version, _, _ := strings.Cut(b.run("version"), "\n")
-	rows := []string{videoRow(t, scale), firstJobRow(t, scale), shortTasksRow(b, scale)}
+	rows := []string{videoRow(t, scale), firstJobRow(t, scale), smallFilesRow(t, b, scale)}
 
 	fmt.Printf("\n`make bench-readme` with %s, on %s.\n", version, machine())
-	fmt.Printf("Each time is the median of %d runs, and each rate of %d.\n", readmeRounds, compareRounds)
+	fmt.Printf("Each time is the median of %d runs.\n", readmeRounds)
 	if scale != 1 {
 		fmt.Printf("The work is multiplied by SCALE=%g.\n", scale)
 	}
@@ -99,19 +99,11 @@ func medianAndRange(times []time.Duration) string {
 	return fmt.Sprintf("%.0f s (%.0f to %.0f)", median(times).Seconds(), slices.Min(times).Seconds(), slices.Max(times).Seconds())
 }
 
-func shortTasksRow(b *bench, scale float64) string {
-	b.t.Setenv("LANG", "C.UTF-8") // as in isolated, the commands of both tools load the same locale
-	b.t.Setenv("LC_ALL", "")
-	commands := max(1, int(compareCommands*scale))
-	c := newComparison(b)
-	xargs, ours := c.xargs(), c.runLines()
-	tools := []*tool{xargs, ours}
-	c.checkEachItemOnce(tools)
-	c.useProgram("/bin/true")
-	c.measureRates(tools, compareRounds, commands)
-	fmt.Printf("%d short tasks: lanjobs %v, xargs %v\n", commands, ours.rounds, xargs.rounds)
-	rate := func(x *tool) float64 { return float64(commands) / median(x.rounds).Seconds() }
-	return fmt.Sprintf("| very short tasks (`true`), on one machine with 2 slots | %.0f a second | `xargs`: %.0f a second |", rate(ours), rate(xargs))
+func smallFilesRow(t *testing.T, b *bench, scale float64) string {
+	work := smallWorks[0]
+	costs := work.measure(t, b.exe, scale)
+	return fmt.Sprintf("| a short task (`cp`) for each of %d small files, on one machine with 2 slots | %.1f s | `xargs`: %.1f s; GNU parallel: %.1f s |",
+		work.count(scale), median(costs[withLanjobs].wall).Seconds(), median(costs[plainWay].wall).Seconds(), median(costs[withParallel].wall).Seconds())
 }
 
 // computingJob is a list of files for machines that differ by CPU quotas. Unlike in a scene, the tasks compute, so a CPU test can see
