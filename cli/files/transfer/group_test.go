@@ -140,7 +140,7 @@ func (failingDrive) Send(*os.File) error { return errors.New("input/output error
 
 func TestFailedSyncNamesNoFile(t *testing.T) {
 	h := newHome(t)
-	t.Cleanup(fsync.Use(failingDrive{}))
+	t.Cleanup(fsync.Use(failingDrive{fsynctest.Use(t)}))
 	errs := h.get(h.smallResults(3, "%d.out"))
 	if left, _ := os.ReadDir(h.into); slices.Contains(errs, nil) || len(left) > 0 {
 		t.Errorf("got the errors %v and the files %v, want an error for each and no file", errs, left)
