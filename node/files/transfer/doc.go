@@ -10,12 +10,13 @@
 //	searcher   finds who has a file
 //	askers     introduces the machines that want the same large file to each other
 //	sender     sends files to a few machines at a time
-//	copier     makes second copies, and replaces lost ones
+//	copier     makes second copies, one for the small results of several tasks, and replaces lost ones
 //	offers     lists the local input files that this machine's owner lets other machines read
 //
 // # When something fails
 //
 //	connection breaks, or is silent for 60 s   the download continues, from another machine if one has the file
+//	a kept connection fails, or is silent      after at most 3 s the request is repeated on a new one
 //	wrong checksum                             the download is deleted, and its senders check their copies
 //	a keeper runs, but does not answer         the download is retried for 20 s, which outlasts a new firewall
 //	no machine that answers has the file       the shard is released without using up an attempt, and tried again after 30 s
@@ -29,7 +30,7 @@
 // # The way of a file
 //
 // The command submit uploads the files of a job to the machine that it talks to, the home of the job (cli/files/transfer). For shards.files the
-// home only notes an offer: the list of originals that others may read there.
+// home only notes an offer: the list of originals that others may read there. A small original comes with the reply about its version.
 //
 // Before the runner starts a command, Attempts asks the leader for the inputs, finds out who has them, fetches them and puts them
 // into the private directory. To the worker the attempt already runs, so its lease is renewed. Many small files enter the store only
@@ -60,6 +61,7 @@
 //
 //   - A slot stays taken while results are copied. Otherwise a fast machine on slow Wi-Fi would pile up results that have one copy.
 //     The exception is the home of a job, if it must stay awake anyway (Attempts.mayCopyLater).
+//   - Tasks share only the first try of a second copy. So a file that the keeper refuses costs no other task its copy.
 //   - No task waits for a copy to a machine that has left the LAN. If there is no other machine, the copier makes that copy later.
 //   - A machine without room gives the shard back, after a short wait if room is likely to come. Only that machine knows what it has, and
 //     how much cache it can drop.
