@@ -19,8 +19,9 @@ type file struct {
 	lines lineEncoder
 	cfg   Config
 
-	names  sync.RWMutex // locked while files are renamed; protects the fields first and old
+	names  sync.RWMutex // locked while files are renamed; protects the fields first, times and old
 	first  uint64       // ledger index of the current file's first event, or 0 if it is empty
+	times  *timeIndex   // of the current file
 	old    []oldFile    // the rotated files, oldest first
 	f      *os.File     // the current file; nil if it is not open
 	size   int64        // bytes of complete lines in the current file
@@ -226,10 +227,11 @@ func (f *file) turn(now time.Time) error {
 
 // aside archives the current audit file under a name that contains its first ledger index and the time.
 func (f *file) aside(first uint64, now time.Time) error {
-	o := oldFile{name: oldName(first, now), first: first, since: now}
+	o := oldFile{name: oldName(first, now), first: first, since: now, times: f.times}
 	if err := fileop.Rename(filepath.Join(f.cfg.Dir, currentName), filepath.Join(f.cfg.Dir, o.name)); err != nil {
 		return err
 	}
 	f.old = append(f.old[:len(f.old):len(f.old)], o)
+	f.times = &timeIndex{}
 	return nil
 }

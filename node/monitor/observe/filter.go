@@ -87,7 +87,8 @@ func (w *matcher) mayMatch(lines []byte) bool {
 
 // matchLine decodes an audit line and reports whether its event matches the filter.
 func (w *matcher) matchLine(line []byte) (e task.Event, ok bool) {
-	if !w.mayMatch(line) || json.Unmarshal(line, &e) != nil {
+	isTooOld := w.Since.UnixMilli() > 0 && parseWall(line) < w.Since.UnixMilli()
+	if isTooOld || !w.mayMatch(line) || json.Unmarshal(line, &e) != nil {
 		return e, false
 	}
 	return e, w.match(&e)

@@ -38,7 +38,7 @@ func scanBlocks(f *os.File, offset int64) *bufio.Scanner {
 // client that polls for new events does not make the node read the old ones each time.
 func startAt(f *os.File, s span, after Position) (low int64) {
 	info, err := f.Stat()
-	if err != nil {
+	if err != nil || after.Index < s.first {
 		return 0
 	}
 	const step = 4 << 10

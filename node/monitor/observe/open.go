@@ -20,6 +20,7 @@ type oldFile struct {
 	name  string
 	first uint64
 	since time.Time // when the file was rotated
+	times *timeIndex
 }
 
 const nameTime = "20060102T150405Z"
@@ -35,12 +36,12 @@ func parseOldName(name string) (oldFile, bool) {
 	index, at, ok3 := strings.Cut(rest, "-")
 	first, err1 := strconv.ParseUint(index, 10, 64)
 	since, err2 := time.Parse(nameTime, at)
-	return oldFile{name: name, first: first, since: since}, ok1 && ok2 && ok3 && err1 == nil && err2 == nil
+	return oldFile{name: name, first: first, since: since, times: &timeIndex{}}, ok1 && ok2 && ok3 && err1 == nil && err2 == nil
 }
 
 // openFile finds the files of an audit log and the position of its last event.
 func openFile(c Config) (*file, Position, error) {
-	f := &file{cfg: c, born: c.Clock.Wall()}
+	f := &file{cfg: c, born: c.Clock.Wall(), times: &timeIndex{}}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return nil, Position{}, err
 	}

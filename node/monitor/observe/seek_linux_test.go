@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"time"
 
 	"lanjobs/task"
 )
@@ -32,6 +33,8 @@ func TestPollsDoNotRereadOldEvents(t *testing.T) {
 	b.append(grants(1, last))
 	quiet := Filter{Job: "j8", After: Position{5, 0}}
 	b.wantPositions(quiet, "")
+	end := time.UnixMilli(entry(last, task.EventLeaseGrant)[0].Wall)
+	b.wantPositions(Filter{Since: end.Add(time.Hour)}, "")
 	for _, c := range []struct {
 		name string
 		f    Filter
@@ -40,6 +43,7 @@ func TestPollsDoNotRereadOldEvents(t *testing.T) {
 		{"after a recent event", Filter{After: Position{last, 0}}, "20000.1"},
 		{"of a new job", Filter{Job: "j7", Oldest: last}, "20000.0 20000.1"},
 		{"a page in the middle", Filter{From: last / 2, Limit: 1}, "10000.0"},
+		{"since a recent time", Filter{Since: end}, "20000.0 20000.1"},
 		{"of a quiet job, again", quiet, ""},
 	} {
 		if n := bytesRead(t, func() { b.wantPositions(c.f, c.want) }); n > most {
