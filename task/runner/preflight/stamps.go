@@ -6,6 +6,7 @@ import (
 	"hash/crc64"
 	"io"
 	"os"
+	"strings"
 	"syscall"
 
 	"lanjobs/task/folders/listed"
@@ -46,29 +47,46 @@ const (
 	openCost  = 64 << 10
 )
 
+// stampsAtOnce is how many items share one timeout. A goroutine and a timer for each item would cost more than the look at its file.
+const stampsAtOnce = 32
+
 // stampItems returns a stamp for each name of s.Stamp.
 func (s *Request) stampItems() (*Program, error) {
 	p := &Program{Stamps: make([]Stamp, len(s.Stamp.Names))}
 	budget := int64(sumBudget)
-	for i, name := range s.Stamp.Names {
-		if name == "" {
-			continue
-		}
-		limit := budget
-		text, err := s.Ask(fmt.Sprintf("item %s\x00%s\x00%d", name, s.Stamp.Dir, limit), func() ([]byte, error) {
-			return json.Marshal(stampOf(s.Stamp.Dir, name, limit))
+	for next := 0; next < len(p.Stamps); {
+		names, limit := s.Stamp.Names[next:min(next+stampsAtOnce, len(p.Stamps))], budget
+		text, err := s.Ask(fmt.Sprintf("item %s\x00%s\x00%d", strings.Join(names, "\x00"), s.Stamp.Dir, limit), func() ([]byte, error) {
+			return json.Marshal(stampsUpToSum(s.Stamp.Dir, names, limit))
 		})
 		if err != nil {
 			return nil, err
 		}
-		if err := json.Unmarshal(text, &p.Stamps[i]); err != nil {
+		var stamps []Stamp
+		if err := json.Unmarshal(text, &stamps); err != nil {
 			return nil, err
 		}
-		if p.Stamps[i].Sum != nil {
-			budget -= p.Stamps[i].File.Size + openCost
+		next += copy(p.Stamps[next:], stamps)
+		if last := stamps[len(stamps)-1]; last.Sum != nil {
+			budget -= last.File.Size + openCost
 		}
 	}
 	return p, nil
+}
+
+// stampsUpToSum returns the stamps of the first items. It stops after one whose content it has read, so that a call ends soon on a slow disk.
+func stampsUpToSum(dir string, names []string, limit int64) (stamps []Stamp) {
+	for _, name := range names {
+		var stamp Stamp
+		if name != "" {
+			stamp = stampOf(dir, name, limit)
+		}
+		stamps = append(stamps, stamp)
+		if stamp.Sum != nil {
+			break
+		}
+	}
+	return stamps
 }
 
 // stampOf returns the stamp of an item, with a checksum if it has fewer bytes than limit.
