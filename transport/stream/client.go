@@ -88,6 +88,8 @@ func (c *Client) page(ctx context.Context, q Query) (*apitype.OutputPage, error)
 	}
 	page := &apitype.OutputPage{}
 	if header.Get("Content-Type") == TypePacked {
+		// A large page mostly has one record. The decoder reuses this one, and would enlarge its own in small steps.
+		page.Records = []apitype.OutputRecord{{Data: make([]byte, 0, len(body))}}[:0]
 		return page, transport.Decode(body, page)
 	}
 	return page, json.Unmarshal(body, page)

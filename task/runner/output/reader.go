@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"sync"
 
 	"lanjobs/task"
@@ -205,7 +206,7 @@ func (c *logCopy) segment(seg *segment) (full bool, err error) {
 		want := min(n-skip, c.left, c.to-c.piece.Next)
 		if want > 0 {
 			at := len(c.piece.Data)
-			c.piece.Data = append(c.piece.Data, make([]byte, want)...)
+			c.extend(want)
 			if _, err := io.ReadFull(r, c.piece.Data[at:]); err != nil {
 				c.piece.Data = c.piece.Data[:at] // this record is still being written
 				return err
@@ -222,6 +223,16 @@ func (c *logCopy) segment(seg *segment) (full bool, err error) {
 		return nil
 	})
 	return full, err
+}
+
+// extend makes Piece.Data longer by n bytes. It takes memory in large steps, because append would copy a large piece five times over.
+func (c *logCopy) extend(n int64) {
+	const growth = 7
+	data := c.piece.Data
+	if int(n) > cap(data)-len(data) {
+		data = slices.Grow(data, int(min(n+growth*int64(len(data)), c.left)))
+	}
+	c.piece.Data = data[:len(data)+int(n)]
 }
 
 // markAt records, for the data from Piece.Data[place] on, its offset in the task's output and the time at which it was printed.
