@@ -103,25 +103,33 @@ const (
 // estimator estimates the remaining and the usual run time of jobs.
 type estimator struct {
 	*fsm.State
-	successes map[string]*fsm.Job // caches the newest successful job of each name
+	successes map[string]*fsm.Job // caches the newest successful job of each name, among the jobs that were searched
+	searched  int                 // how many of the newest jobs that are
+	oldest    int                 // the sequence number of the last of them
 }
 
-// lastSuccess returns the newest successful job of a name, or nil.
+// lastSuccess returns the newest successful job of a name, or nil. It searches only as far back as it must, because every command that waits
+// for a job asks for this. The next call goes on from there.
 func (e *estimator) lastSuccess(name string) *fsm.Job {
 	if e.successes == nil {
-		e.successes = map[string]*fsm.Job{}
-		var known *fsm.Spec // the runs of a frequent schedule share one, and need no look at the map
-		for j := range NewestJobs(e.State, usualLooks) {
-			if j.Spec == known || j.State != task.JobSucceeded {
-				continue
-			}
-			known = j.Spec
-			if e.successes[j.Spec.Name] == nil {
-				e.successes[j.Spec.Name] = j
-			}
-		}
+		e.successes, e.oldest = map[string]*fsm.Job{}, e.Jobs.NextSeq()
 	}
-	return e.successes[name]
+	found := e.successes[name]
+	var known *fsm.Spec // the runs of a frequent schedule share one, and need no look at the map
+	e.Jobs.Before(e.oldest, func(j *fsm.Job) bool {
+		if found != nil || e.searched == usualLooks {
+			return false
+		}
+		e.searched++
+		e.oldest = j.Seq
+		if j.Spec != known && j.State == task.JobSucceeded {
+			known = j.Spec
+			e.successes[j.Spec.Name] = cmp.Or(e.successes[j.Spec.Name], j)
+			found = e.successes[name]
+		}
+		return true
+	})
+	return found
 }
 
 // estimate sets how long a job still takes, and how long it usually takes.
