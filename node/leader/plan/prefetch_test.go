@@ -83,8 +83,8 @@ func TestOnlyShardsWithSmallAndQuickFilesArePrefetched(t *testing.T) {
 		"large input":     {input: fsm.SmallFiles, want: 4},
 		"many inputs":     {common: 100, want: 4},
 		"large result":    {result: fsm.SmallFiles, want: 4},
-		"distant inputs":  {usage: task.Usage{Fetch: task.Transfer{Took: 30}}, want: 4 + 8},
-		"slow copies":     {usage: task.Usage{Save: task.Transfer{Took: 300}}, want: 4},
+		"distant inputs":  {usage: task.Usage{Fetch: task.Transfer{Took: 30}}, want: 4 + 12},
+		"slow copies":     {usage: task.Usage{Save: task.Transfer{Took: 600}}, want: 4},
 		"earlier release": {isOld: true, want: 4},
 	} {
 		b := newBoard(t, task.Map([]string{"a", "b"}, func(id string) task.NodeInfo {
