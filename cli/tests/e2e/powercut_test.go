@@ -78,8 +78,9 @@ placement: {require: [node=worker]}`, round)
 // recordedResults returns the results of a job's tasks that have succeeded. It waits while the cluster has no leader.
 func recordedResults(l *harness.Lab, asked *harness.Computer, job string) []apitype.ResultView {
 	var list apitype.List[apitype.ResultView]
+	request := harness.Request{Method: http.MethodGet, Path: "jobs/" + job + "/results?consistency=leader"} // a member's own copy may lag
 	l.WaitFor(time.Minute, "the cluster lists the results", func() bool {
-		status, body := asked.Send(l.T.Context(), harness.Request{Method: http.MethodGet, Path: "jobs/" + job + "/results"}, 10*time.Second)
+		status, body := asked.Send(l.T.Context(), request, 10*time.Second)
 		return status == http.StatusOK && json.Unmarshal(body, &list) == nil
 	})
 	return list.Items
