@@ -37,7 +37,7 @@ func (a *Attempts) saveCheckpoint(ctx context.Context, w *workspace.Workspace, b
 	keep := &transport.KeepRequest{Files: b.Files, CheckpointOf: w.Fence, Replaces: !a.store.Holds(w.Fence)}
 	a.store.Hold(w.Fence, task.Sums(b.Files), false)
 	err = a.cluster.retryWithoutLeader(ctx, func() error {
-		keeper, problem, err := a.copier.copyAs(ctx, w.Ref.Job, keep, onlyInLAN)
+		keeper, problem, err := a.copier.copyAs(ctx, w.Ref.Job, keep, onlyInLAN, 0)
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"sync"
+	"time"
 
 	"lanjobs/node/files/filestore"
 	"lanjobs/task"
@@ -12,6 +13,9 @@ import (
 
 // smallResults is the size up to which the requests and syncs of a second copy cost more than its bytes.
 const smallResults = 256 << 10
+
+// gatherFor is how long a group waits for further tasks, if its first task holds no slot. It is half of what a slot queue lasts.
+const gatherFor = 30 * time.Millisecond
 
 func areSmall(files []task.File) bool {
 	return len(files) <= filestore.MaxSyncs && task.TotalSize(files) <= smallResults
@@ -44,9 +48,10 @@ func (g *copyGroup) takes(files []task.File) bool {
 	return !g.isClosed && len(g.files)+len(files) <= maxPieces && task.TotalSize(g.files)+task.TotalSize(files) < largeTransfer
 }
 
-// tryTogether is like tryKeepers for small files, which share the try with those of the job's other tasks.
-func (c *copier) tryTogether(ctx context.Context, job task.JobID, files []task.File) (copyOutcome, error) {
-	g := c.joinGroup(job, files)
+// tryTogether is like tryKeepers for small files, which share the try with those of the job's other tasks. A new group waits for
+// them as long as gather says.
+func (c *copier) tryTogether(ctx context.Context, job task.JobID, files []task.File, gather time.Duration) (copyOutcome, error) {
+	g := c.joinGroup(job, files, gather)
 	defer c.leaveGroup(g)
 	select {
 	case <-g.done:
@@ -61,7 +66,7 @@ func (c *copier) tryTogether(ctx context.Context, job task.JobID, files []task.F
 }
 
 // joinGroup adds files to a group that has not been sent yet.
-func (c *copier) joinGroup(job task.JobID, files []task.File) *copyGroup {
+func (c *copier) joinGroup(job task.JobID, files []task.File, gather time.Duration) *copyGroup {
 	unpin := c.store.Pin(task.Sums(files)...) // a task that leaves must not take its files from the group
 	c.groups.mu.Lock()
 	defer c.groups.mu.Unlock()
@@ -74,7 +79,7 @@ func (c *copier) joinGroup(job task.JobID, files []task.File) *copyGroup {
 			c.groups.newest = map[task.JobID]*copyGroup{}
 		}
 		c.groups.newest[job] = g
-		go c.sendGroup(ctx, job, g, previous)
+		go c.sendGroup(ctx, job, g, previous, gather)
 	}
 	g.files = append(g.files, files...)
 	g.unpins = append(g.unpins, unpin)
@@ -93,8 +98,11 @@ func (c *copier) leaveGroup(g *copyGroup) {
 }
 
 // sendGroup copies the files of a group when the previous one, which may be nil, has ended.
-func (c *copier) sendGroup(ctx context.Context, job task.JobID, g, previous *copyGroup) {
+func (c *copier) sendGroup(ctx context.Context, job task.JobID, g, previous *copyGroup, gather time.Duration) {
 	defer close(g.done)
+	if gather > 0 {
+		c.pause(ctx, gather)
+	}
 	if previous != nil {
 		async.Wait(ctx, previous.done)
 	}

@@ -102,6 +102,28 @@ func TestSingleTaskWaitsForNoOther(t *testing.T) {
 	})
 }
 
+func TestTasksWithoutASlotWaitForEachOther(t *testing.T) {
+	onLAN(t, "ab", func(t *testing.T, l *lan) {
+		var copies atomic.Int32
+		l.beforeKeep("b", func(*transport.KeepRequest) error {
+			copies.Add(1)
+			return nil
+		})
+		l.recorded = func(*transport.ResultsRequest) {}
+		var tasks sync.WaitGroup
+		for _, content := range numbered(3) {
+			w := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"out"}, Enqueued: true}
+			check(t, os.WriteFile(filepath.Join(w.Dir, "out"), []byte(content), 0o600))
+			tasks.Go(func() { _ = w.SaveAll(t.Context(), l.machines["a"].Attempts) })
+			time.Sleep(gatherFor / 4)
+		}
+		tasks.Wait()
+		if n := copies.Load(); n != 1 {
+			t.Errorf("got %d copies, want 1", n)
+		}
+	})
+}
+
 func TestSharedCopyOutlivesTheTaskThatBeganIt(t *testing.T) {
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		l.net.Delay("a", "b", 10*time.Millisecond)
