@@ -18,6 +18,7 @@ import (
 const (
 	cancelReplaced        = "replaced by the next run (overlap: replace)"
 	cancelScheduleChanged = "its schedule was changed before it began"
+	cancelTooLate         = "its machine was off for too long (missed_within)"
 )
 
 func cancelNotStarted(within task.Millis) string {
