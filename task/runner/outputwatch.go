@@ -122,7 +122,7 @@ func (a *attempt) lostOutput() (_ outputLoss, isLost bool) {
 		return o.refused[slices.Min(slices.Collect(maps.Keys(o.refused)))], true
 	case o.replaced != "":
 		why := fmt.Sprintf("it set the output %s more than once, and shards.from would get only the last value. Set it once, with a line for each task: %s",
-			o.replaced, paste.Command(`lanjobs task output %s "$(ls *.mp4)"`, o.replaced))
+			o.replaced, paste.Command(`list=$(ls *.mp4); lanjobs task output %s "$list"`, o.replaced))
 		return outputLoss{Why: task.OneLine(why)}, true
 	}
 	return outputLoss{}, false

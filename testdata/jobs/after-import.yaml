@@ -6,4 +6,5 @@ name: report
 schedule: {after: import}
 run: |
   lanjobs get "$LANJOBS_AFTER_JOB_ID"
-  echo "$(wc -l < rows.csv) rows from $LANJOBS_AFTER_JOB_ID"
+  rows=$(wc -l < rows.csv)
+  echo "$rows rows from $LANJOBS_AFTER_JOB_ID"

@@ -4,7 +4,8 @@ stages:
   - name: count
     shards: {files: ["*.yaml"]}    # each machine gets the files of its own tasks
     run: |
-      lanjobs task output lines "$(wc -l < "$LANJOBS_ITEM" | tr -d ' ')"
+      lines=$(wc -l < "$LANJOBS_ITEM" | tr -d ' ')
+      lanjobs task output lines "$lines"
       echo "$LANJOBS_ITEM_STEM done"
   - name: sum
     run: lanjobs task inputs count | awk -F'\t' '{ n += $3 } END { print n " lines in " NR " files" }'
