@@ -9,15 +9,18 @@ import (
 	"lanjobs/node/api/view"
 	"lanjobs/node/machine/host"
 	"lanjobs/node/members/control"
+	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/system/async"
-	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
 // Leave implements api.Machine. If leaving the cluster fails, this machine accepts work again.
 func (m backend) Leave(ctx context.Context, b apitype.LeaveBody, by string) (err error) {
+	if b.DryRun {
+		return m.checkLeave(ctx)
+	}
 	if m.isStarting() && !b.Force { // the ledger may still lack the jobs and files that would be lost
 		return view.StillStarting()
 	}
@@ -26,12 +29,12 @@ func (m backend) Leave(ctx context.Context, b apitype.LeaveBody, by string) (err
 			m.core.Stay()
 		}
 	}()
-	if !m.net.Joined() { // `lanjobs join` makes a standalone node leave first, which would lose its unfinished jobs
-		live := 0
-		m.core.Ledger.Read(func(s *fsm.State) { live = s.Jobs.Live() })
-		if live > 0 && !b.Force {
-			return task.NewProblem(task.ErrConflict, "this machine has "+wording.Count(live, "unfinished job")+" of its own", "Wait for the jobs or cancel them. To abandon them, add --force.")
+	if !b.Force {
+		if err := m.checkOnlyCopies(); err != nil {
+			return err
 		}
+	}
+	if !m.net.Joined() {
 		m.depart(ctx, Departure{AllTasks: true})
 		m.life.end(responseDelay, outcome{leave: true})
 		return nil
@@ -58,6 +61,35 @@ func (m backend) Leave(ctx context.Context, b apitype.LeaveBody, by string) (err
 	}
 	m.life.end(responseDelay, outcome{leave: true})
 	return nil
+}
+
+// checkTimeout limits how long checkLeave asks other machines.
+const checkTimeout = 15 * time.Second
+
+// checkLeave returns an error if a leave would lose an only copy. It passes if
+// the cluster does not answer, because a machine must be able to leave a broken cluster.
+func (m backend) checkLeave(ctx context.Context) error {
+	if m.isStarting() {
+		return view.StillStarting()
+	}
+	if err := m.checkOnlyCopies(); err != nil || !m.net.Joined() || m.clones.IsCopy() {
+		return err
+	}
+	ctx, cancel := transport.WithTimeout(ctx, m.cfg.Clock, checkTimeout)
+	defer cancel()
+	if err := m.mayLeaveFiles(ctx); errors.Is(err, task.ErrConflict) && ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+// checkOnlyCopies returns an error if the cluster's schedules, jobs or results would end with this machine.
+func (m backend) checkOnlyCopies() (err error) {
+	if m.status.Excluded() || m.clones.IsCopy() { // the cluster lives on elsewhere
+		return nil
+	}
+	m.core.Ledger.Read(func(s *fsm.State) { err = recovery.CheckOnlyCopies(s, m.identity.NodeID) })
+	return err
 }
 
 // announceLeave asks the leader to record that this machine leaves the cluster. It retries during elections.

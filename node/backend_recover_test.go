@@ -21,7 +21,7 @@ func TestRestoreIsRefusedWhileTheClusterHasALeader(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = recovery.Restore(t.Context(), founderConfig(t, t.TempDir(), loopbackPort(t)), plain, recovery.How{})
+	_, err = recovery.Restore(t.Context(), founderConfig(t, t.TempDir(), loopbackPort(t)), &transport.Backup{State: plain}, recovery.How{})
 	if !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), addr) {
 		t.Errorf("got %v, want a conflict that names %s", err, addr)
 	}

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"path/filepath"
 	"time"
 
 	"lanjobs/node/files/filestore"
@@ -17,7 +16,7 @@ import (
 
 // openFiles opens the store for the files and results of jobs. Call it before opening the task runner, which may save results at once.
 func (inst *instance) openFiles() (err error) {
-	store, rules := filestore.Config{Dir: storeDir(inst.cfg.DataDir), Cache: filestore.DefaultCache}, inst.settings.Rules
+	store, rules := filestore.Config{Dir: inst.cfg.FilesDir(), Cache: filestore.DefaultCache}, inst.settings.Rules
 	if rules.FilesCache != nil {
 		store.Cache = *rules.FilesCache
 	}
@@ -38,8 +37,6 @@ func (inst *instance) openFiles() (err error) {
 	inst.files, err = transfer.Open(cfg)
 	return err
 }
-
-func storeDir(dataDir string) string { return filepath.Join(dataDir, "files") }
 
 // usesWait limits how long answerStorage waits for the leader.
 const usesWait = 2 * time.Second

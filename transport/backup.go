@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"golang.org/x/crypto/scrypt"
@@ -20,14 +21,17 @@ import (
 
 // A backup file is encrypted: it holds the key that signs new members, and the environment of every job.
 //
-//	"LANJOBS BACKUP\x01" | header length uint32 | header in plain JSON | content encrypted with AES-256-GCM
+//	"LANJOBS BACKUP\x01" | header length uint32 | header in plain JSON | state encrypted with AES-256-GCM | files
 //
-// scrypt derives the encryption key from a passphrase. That key also authenticates the unencrypted header.
+// scrypt derives the encryption key from a passphrase. That key also authenticates the unencrypted header. Only formatWithFiles has the last
+// part (backupfiles.go).
 const (
 	backupMagic   = "LANJOBS BACKUP\x01"
 	maxBackupHead = 64 << 10
-	// BackupFormat is the newest format that this binary reads.
+	// BackupFormat is the format of the state, and of a backup file that holds nothing else.
 	BackupFormat = 1
+	// formatWithFiles is the newest format that this binary reads. Releases up to 0.13.0 refuse it.
+	formatWithFiles = 2
 	// MinPassphrase is the minimum length of a passphrase. An attacker who has the file can guess without limit.
 	MinPassphrase = 8
 )
@@ -54,12 +58,17 @@ type BackupHead struct {
 	Seeds []string `json:"seeds,omitempty"`
 }
 
+// HasFiles reports whether the header is that of a backup file in which files follow the state.
+func (h *BackupHead) HasFiles() bool { return h.Format == formatWithFiles }
+
 // sealedHead is a BackupHead with the parameters needed for decryption.
 type sealedHead struct {
 	BackupHead
 	Salt    []byte `json:"salt"`
 	ScryptN int    `json:"scrypt_n"`
 	Nonce   []byte `json:"nonce"`
+	// StateBytes is the length of the encrypted state, if files follow it.
+	StateBytes int64 `json:"state_bytes,omitempty"`
 }
 
 // SplitBackup splits the response of GET /v1/backup into its header and the state.
@@ -92,108 +101,144 @@ func CheckPassphrase(passphrase []byte) error {
 	return nil
 }
 
-// SealBackup encrypts the response of GET /v1/backup into a backup file.
+// SealBackup encrypts the response of GET /v1/backup into a backup file without files.
 func SealBackup(plain, passphrase []byte) ([]byte, error) {
+	file, _, err := sealState(plain, passphrase, BackupFormat)
+	return file, err
+}
+
+// sealState returns the beginning of a backup file, up to the end of the state, and its key.
+func sealState(plain, passphrase []byte, format int) (file []byte, key cipher.Block, err error) {
 	if err := CheckPassphrase(passphrase); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	inner, _, err := SplitBackup(plain)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	head := sealedHead{BackupHead: *inner, Salt: make([]byte, 16), ScryptN: scryptN, Nonce: make([]byte, 12)}
+	head.Format = format
 	head.Seeds = nil
 	_, _ = rand.Read(head.Salt) // crypto/rand never returns an error
 	_, _ = rand.Read(head.Nonce)
-	seal, err := backupSeal(passphrase, &head)
+	key, seal, err := backupKey(passphrase, &head)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if head.HasFiles() {
+		head.StateBytes = int64(len(plain) + seal.Overhead())
 	}
 	text, err := json.Marshal(head)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	file := append([]byte(backupMagic), binary.BigEndian.AppendUint32(nil, uint32(len(text)))...)
+	file = append([]byte(backupMagic), binary.BigEndian.AppendUint32(nil, uint32(len(text)))...)
 	file = append(file, text...)
-	return seal.Seal(file, head.Nonce, plain, file), nil
+	return seal.Seal(file, head.Nonce, plain, file), key, nil
 }
 
-func backupSeal(passphrase []byte, h *sealedHead) (cipher.AEAD, error) {
-	key, err := scrypt.Key(passphrase, h.Salt, h.ScryptN, scryptR, scryptP, 32)
+// backupKey returns the key of a backup file, and the cipher of its state.
+func backupKey(passphrase []byte, h *sealedHead) (cipher.Block, cipher.AEAD, error) {
+	derived, err := scrypt.Key(passphrase, h.Salt, h.ScryptN, scryptR, scryptP, 32)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	block, err := aes.NewCipher(key)
+	key, err := aes.NewCipher(derived)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return cipher.NewGCM(block)
+	seal, err := cipher.NewGCM(key)
+	return key, seal, err
 }
 
-// ReadBackupHead reads the unencrypted header of a backup file. It reads only the beginning of the file.
+// ReadBackupHead reads the unencrypted header of a backup file, and nothing after it.
 func ReadBackupHead(file io.Reader) (*BackupHead, error) {
-	beginning, err := io.ReadAll(io.LimitReader(file, int64(len(backupMagic))+4+maxBackupHead))
-	if err != nil {
-		return nil, err
-	}
-	h, _, err := splitFile(beginning)
+	h, _, err := readHead(file)
 	if err != nil {
 		return nil, err
 	}
 	return &h.BackupHead, nil
 }
 
-// ReadBackup reads a whole backup file. It checks the header first, because a wrong file may be larger than the memory.
-func ReadBackup(file io.Reader) ([]byte, error) {
-	var content bytes.Buffer
-	if _, err := ReadBackupHead(io.TeeReader(file, &content)); err != nil {
-		return nil, err
+// readHead returns the header of a backup file, and all bytes up to its end.
+func readHead(file io.Reader) (h *sealedHead, beginning []byte, err error) {
+	const n = len(backupMagic)
+	beginning, err = io.ReadAll(io.LimitReader(file, int64(n)+4))
+	if err != nil {
+		return nil, nil, err
 	}
-	_, err := content.ReadFrom(file)
-	return content.Bytes(), err
-}
-
-func splitFile(file []byte) (h *sealedHead, begin int, err error) {
-	n := len(backupMagic)
-	if len(file) < n+4 || string(file[:n-1]) != backupMagic[:n-1] {
-		return nil, 0, badBackup("the file signature is missing")
+	if len(beginning) < n+4 || !bytes.HasPrefix(beginning, []byte(backupMagic[:n-1])) {
+		return nil, nil, badBackup("the file signature is missing")
 	}
-	size := int(binary.BigEndian.Uint32(file[n:]))
-	begin = n + 4 + size
-	if size > maxBackupHead || begin > len(file) {
-		return nil, 0, badBackup("its header is incomplete")
+	size := int64(binary.BigEndian.Uint32(beginning[n:]))
+	text, err := io.ReadAll(io.LimitReader(file, min(size, maxBackupHead)))
+	if err != nil {
+		return nil, nil, err
+	}
+	if int64(len(text)) < size {
+		return nil, nil, badBackup("its header is incomplete")
 	}
 	h = &sealedHead{}
-	if err := json.Unmarshal(file[n+4:begin], h); err != nil {
-		return nil, 0, badBackup("its header cannot be read")
+	if err := json.Unmarshal(text, h); err != nil {
+		return nil, nil, badBackup("its header cannot be read")
 	}
-	if h.Format > BackupFormat || file[n-1] != backupMagic[n-1] {
-		return nil, 0, newerBackup(&h.BackupHead)
+	if h.Format > formatWithFiles || beginning[n-1] != backupMagic[n-1] {
+		return nil, nil, newerBackup(&h.BackupHead)
 	}
-	return h, begin, nil
+	return h, append(beginning, text...), nil
+}
+
+// SealedBackup is a backup file that was read up to the end of its state.
+type SealedBackup struct {
+	head      *sealedHead
+	beginning []byte // the bytes before the state
+	state     []byte
+	rest      io.Reader
+}
+
+// ReadBackup reads the header and the state of a backup file. It checks the header first, because a wrong file may be larger than the
+// memory. The file must stay open for Backup.EachFile.
+func ReadBackup(file io.Reader) (*SealedBackup, error) {
+	head, beginning, err := readHead(file)
+	if err != nil {
+		return nil, err
+	}
+	from := file
+	if head.HasFiles() {
+		from = io.LimitReader(file, head.StateBytes)
+	}
+	state, err := io.ReadAll(from)
+	return &SealedBackup{head: head, beginning: beginning, state: state, rest: file}, err
+}
+
+// Backup is a backup whose state is decrypted.
+type Backup struct {
+	State []byte // the response of GET /v1/backup
+
+	files *recordReader // nil if there are none
 }
 
 // ErrPassphrase means that a backup cannot be decrypted. Either the passphrase is wrong or the file is damaged.
 var ErrPassphrase = errors.New("the passphrase does not open this backup")
 
-// OpenBackup decrypts a backup file with its passphrase.
-func OpenBackup(file, passphrase []byte) ([]byte, error) {
-	h, begin, err := splitFile(file)
-	if err != nil {
-		return nil, err
-	}
-	if h.ScryptN > maxScryptN {
+// Open decrypts the state with a passphrase.
+func (s *SealedBackup) Open(passphrase []byte) (*Backup, error) {
+	if s.head.ScryptN > maxScryptN {
 		return nil, badBackup("its header is invalid")
 	}
-	seal, err := backupSeal(passphrase, h)
-	if err != nil || len(h.Nonce) != seal.NonceSize() {
+	key, seal, err := backupKey(passphrase, s.head)
+	if err != nil || len(s.head.Nonce) != seal.NonceSize() {
 		return nil, badBackup("its header is invalid")
 	}
-	plain, err := seal.Open(nil, h.Nonce, file[begin:], file[:begin])
+	plain, err := seal.Open(nil, s.head.Nonce, s.state, s.beginning)
 	if err != nil {
 		return nil, ErrPassphrase
 	}
-	return plain, nil
+	if !s.head.HasFiles() {
+		return &Backup{State: plain}, nil
+	}
+	records, err := newRecordCipher(key)
+	return &Backup{State: plain, files: &recordReader{recordCipher: records, from: s.rest}}, err
 }
 
 // RestoreView describes the result of a restore, or the backup's content in a dry run.
@@ -214,6 +259,8 @@ type RestoreView struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	// MissingFiles lists the input files that schedules and unfinished jobs need, and that a backup does not hold.
 	MissingFiles []MissingFiles `json:"missing_files,omitempty"`
+	// FilesProblem says why a restore has not stored all files that the backup holds.
+	FilesProblem string `json:"files_problem,omitempty"`
 }
 
 // BackupJob describes a job in a backup.
@@ -229,4 +276,22 @@ type MissingFiles struct {
 	Schedule string     `json:"schedule,omitempty"`
 	Job      task.JobID `json:"job,omitempty"`
 	Files    []string   `json:"files"`
+
+	Stored []task.File `json:"-"` // the files that Files names
+}
+
+// NewMissingFiles returns the MissingFiles of a schedule or a job.
+func NewMissingFiles(schedule string, job task.JobID, files []task.File) MissingFiles {
+	return MissingFiles{Schedule: schedule, Job: job, Files: task.Map(files, func(f task.File) string { return f.Name }), Stored: files}
+}
+
+// StillMissing returns a list without the files that a backup holds after its state.
+func StillMissing(list []MissingFiles, held map[task.Sum]bool) (missing []MissingFiles) {
+	for _, m := range list {
+		files := slices.DeleteFunc(slices.Clone(m.Stored), func(f task.File) bool { return held[f.Sum] })
+		if len(files) > 0 {
+			missing = append(missing, NewMissingFiles(m.Schedule, m.Job, files))
+		}
+	}
+	return missing
 }

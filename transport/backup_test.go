@@ -10,6 +10,18 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
+func openState(file, passphrase []byte) ([]byte, error) {
+	sealed, err := ReadBackup(bytes.NewReader(file))
+	if err != nil {
+		return nil, err
+	}
+	backup, err := sealed.Open(passphrase)
+	if err != nil {
+		return nil, err
+	}
+	return backup.State, nil
+}
+
 func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 	tier.Slow(t)
 	plain := []byte(`{"format":1,"cluster":"home","cluster_id":"c1","index":7,"seeds":["10.0.0.1:7420"],"version":"0.1.0"}` + "\nthe state, with a PRIVATE KEY")
@@ -24,11 +36,11 @@ func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 	if err != nil || head.Cluster != "home" || head.Index != 7 {
 		t.Fatalf("%+v, %v", head, err)
 	}
-	got, err := OpenBackup(file, []byte("four words make one"))
+	got, err := openState(file, []byte("four words make one"))
 	if err != nil || !bytes.Equal(got, plain) {
 		t.Fatalf("%q, %v", got, err)
 	}
-	if _, err := OpenBackup(file, []byte("four words make two")); !errors.Is(err, ErrPassphrase) {
+	if _, err := openState(file, []byte("four words make two")); !errors.Is(err, ErrPassphrase) {
 		t.Errorf("another passphrase: %v", err)
 	}
 	again, err := SealBackup(plain, []byte("four words make one"))
@@ -39,12 +51,12 @@ func TestABackupFileOpensWithItsPassphraseOnly(t *testing.T) {
 	for _, at := range []int{0, len(backupMagic), len(backupMagic) + 3, len(backupMagic) + 30, len(file) - 1} {
 		bad := bytes.Clone(file)
 		bad[at] ^= 1
-		if got, err := OpenBackup(bad, []byte("four words make one")); err == nil {
+		if got, err := openState(bad, []byte("four words make one")); err == nil {
 			t.Errorf("a file altered at %d opens as %q", at, got)
 		}
 	}
 	for _, n := range []int{0, 10, len(backupMagic) + 2, len(backupMagic) + 40, len(file) - 1} {
-		if _, err := OpenBackup(file[:n], []byte("four words make one")); err == nil {
+		if _, err := openState(file[:n], []byte("four words make one")); err == nil {
 			t.Errorf("a file cut at %d opens", n)
 		}
 	}
@@ -57,7 +69,7 @@ func TestNewerBackupFormatIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	later := bytes.Replace(file, []byte(`"format":1`), []byte(`"format":2`), 1)
+	later := bytes.Replace(file, []byte(`"format":1`), []byte(`"format":3`), 1)
 	if _, err := ReadBackupHead(bytes.NewReader(later)); !errors.Is(err, task.ErrConflict) || !strings.Contains(err.Error(), "9.9.9") {
 		t.Errorf("%v", err)
 	}
@@ -80,7 +92,7 @@ func TestWrongFileIsRefusedByItsBeginning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if read, err := ReadBackup(bytes.NewReader(file)); err != nil || !bytes.Equal(read, file) {
-		t.Errorf("read %d of %d bytes: %v", len(read), len(file), err)
+	if read, err := ReadBackup(bytes.NewReader(file)); err != nil || len(read.beginning)+len(read.state) != len(file) {
+		t.Errorf("not all %d bytes were read: %v", len(file), err)
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/node/raft/recovery"
 	"lanjobs/task"
-	"lanjobs/task/folders/replaced"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/task/text/wording"
@@ -27,11 +26,13 @@ func backupGroup() *command.Command {
 	passphraseFile := command.Flag{Name: "passphrase-file", Usage: "read the passphrase from `FILE`, or from standard input if it is -"}
 	return &command.Command{Name: "backup", Short: "save and restore the state of the cluster", Commands: []*command.Command{
 		{Name: "save", Short: "write a backup file, encrypted with a passphrase", Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: runBackupSave,
-			Long: `A backup contains jobs, schedules, queues, checkpoints, members and the cluster's key. It contains no large input files, task output
-or audit log. Any voter or stand-by can make one while the cluster keeps working. In a script:
+			Long: `A backup contains jobs, schedules with their files, queues, checkpoints, members and the cluster's key. It contains no results,
+task output or audit log. If a schedule's file is out of reach, the command writes the rest, and exits with 1.
+Any voter or stand-by can make a backup while the cluster keeps working. In a script:
   lanjobs backup save --out /backup/home --passphrase-file /etc/secret --yes -q`,
 			Flags: []command.Flag{
-				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphraseFile}},
+				{Name: "out", Usage: "write to `FILE` (default: CLUSTER-TIME.backup)"}, passphraseFile,
+				{Name: "no-files", Value: false, Usage: "leave out the large input files of schedules"}}},
 		{Name: "show", Operands: "FILE", Min: 1, Max: 1, Short: "show what a backup contains", Takes: command.TakesOutput, Run: runBackupShow,
 			Long:  `Without the passphrase (--check or --passphrase-file), it shows only the unencrypted header.`,
 			Flags: []command.Flag{passphraseFile, {Name: "check", Value: false, Usage: "ask for the passphrase and check the whole file"}}},
@@ -46,6 +47,7 @@ give --keep-clients. Exclude removed machines with --without. The command lists 
 			Flags: []command.Flag{
 				passphraseFile,
 				{Name: "replace", Value: false, Usage: "replace this machine's existing node; its data is moved aside"},
+				forceReplaceFlag,
 				{Name: "without", Value: []string(nil), Usage: "do not restore the access of machine or client `NAME` (repeatable)"},
 				{Name: "keep-clients", Value: false, Usage: "keep the logins stored in the backup valid"},
 				{Name: "node-name", Usage: "`NAME` of this machine (default: its host name); it replaces a machine of that name in the backup"},
@@ -82,9 +84,11 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 		return &exit.Error{Code: exit.Conflict, Detail: "the node sent a backup that cannot be restored: " + task.Explain(err).Detail + " Nothing was written.",
 			Hint: "Make the backup on another machine, or when " + paste.Command("lanjobs status") + " shows a leader.", Cause: err}
 	}
-	var missing []transport.MissingFiles
-	if err == nil { // this version cannot read the backup of a later one
-		missing = contents.MissingFiles
+	save := &backupSave{call: c, state: plain}
+	if err == nil {
+		save.missing = contents.MissingFiles
+	} else { // this version cannot read the state of a later one
+		save.cause = err
 	}
 	if out == "" {
 		out = fmt.Sprintf("%s-%s.backup", head.Cluster, head.Created.Format("20060102-150405"))
@@ -97,38 +101,37 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	file, err := transport.SealBackup(plain, []byte(phrase.secret()))
+	kept, err := save.write(ctx, path, []byte(phrase.secret()))
 	if err != nil {
 		return err
-	}
-	kept, err := replaced.WriteFile(path, file, c.Clock, nil)
-	if err != nil {
-		return &exit.Error{Code: exit.Bad, Detail: fmt.Sprintf("the backup could not be written: %v", err), Cause: err}
 	}
 	if kept.Path != "" {
 		c.Report.Note("The earlier %s is kept as %s", task.ShowFile(out), task.ShowFile(kept.Path))
 	}
 	head.Seeds = nil
-	if err := c.Screen.Done(savedView{*head, path, len(file), missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (len(file)+1023)/1024); err != nil {
+	if err := c.Screen.Done(savedView{*head, path, save.bytes, save.missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (save.bytes+1023)/1024); err != nil {
 		return err
 	}
 	if v.Health == apitype.NoLeader {
 		c.Report.Note("The cluster has no leader: the backup contains the last state known to %s.", head.Node)
 	}
-	if len(missing) > 0 {
-		c.Report.Note("%s\nKeep copies of them.", missingText(missing))
+	if len(save.missing) > 0 && !save.isIncomplete() {
+		c.Report.Note("%s\nKeep copies of them.", missingText(save.missing))
 	}
 	if text := phrase.surprise(); text != "" {
 		c.Report.Note("%s", text)
 	}
 	c.Report.Note("Keep the passphrase: without it the backup cannot be opened. Test it: %s", paste.Command("lanjobs backup show %s --check", out))
+	if save.isIncomplete() {
+		return save.explainIncomplete()
+	}
 	return nil
 }
 
 type savedView struct {
 	transport.BackupHead
 	File  string `json:"file"`
-	Bytes int    `json:"bytes"`
+	Bytes int64  `json:"bytes"`
 
 	MissingFiles []transport.MissingFiles `json:"missing_files,omitempty"`
 }
@@ -159,12 +162,23 @@ func mayWrite(c *command.Call, path string) error {
 	return nil
 }
 
-// readBackup returns what read makes of a backup file, or of standard input for "-".
+// readBackup returns what read makes of a backup file, or of standard input for "-". The file stays open until ctx ends, because the files in
+// a backup are read last.
 func readBackup[T any](ctx context.Context, c *command.Call, name string, read func(io.Reader) (T, error)) (none T, _ error) {
-	if info, err := os.Stat(c.Input.Path(name)); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
+	if info, err := os.Stat(c.Input.Path(name)); name != "-" && err == nil && !info.Mode().IsRegular() {
 		return none, c.Usage("%s is not a regular file", name)
 	}
-	content, err := command.Parse(ctx, c.Input, name, read)
+	content, err := command.Interruptible(ctx, func() (T, error) {
+		if name == "-" {
+			return read(c.Input.Stdin)
+		}
+		file, err := os.Open(c.Input.Path(name))
+		if err != nil {
+			return none, err
+		}
+		context.AfterFunc(ctx, func() { _ = file.Close() }) // it was only read
+		return read(file)
+	})
 	_, isRefused := errors.AsType[*task.Problem](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -175,20 +189,22 @@ func readBackup[T any](ctx context.Context, c *command.Call, name string, read f
 	return content, err
 }
 
-func openBackup(ctx context.Context, c *command.Call, name string, file []byte) ([]byte, error) {
+func openBackup(ctx context.Context, c *command.Call, name string, file *transport.SealedBackup) (*transport.Backup, error) {
 	phrase, err := readPassphrase(ctx, c, "Passphrase:")
 	if err != nil {
 		return nil, err
 	}
 	for _, secret := range phrase.candidates() {
-		if plain, err := transport.OpenBackup(file, []byte(secret)); !errors.Is(err, transport.ErrPassphrase) {
-			return plain, err
+		if backup, err := file.Open([]byte(secret)); !errors.Is(err, transport.ErrPassphrase) {
+			return backup, err
 		}
 	}
 	return nil, &exit.Error{Code: exit.NotAllowed, Detail: fmt.Sprintf("this passphrase does not open %s, or the file is damaged. Nothing was changed.", name), Cause: transport.ErrPassphrase}
 }
 
 func runBackupShow(ctx context.Context, c *command.Call) error {
+	ctx, closeFile := context.WithCancel(ctx)
+	defer closeFile()
 	if !c.Flags.Bool("check") && c.Flags.String("passphrase-file") == "" {
 		head, err := readBackup(ctx, c, c.Args[0], transport.ReadBackupHead)
 		if err != nil {
@@ -200,11 +216,11 @@ func runBackupShow(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	plain, err := openBackup(ctx, c, c.Args[0], file)
+	backup, err := openBackup(ctx, c, c.Args[0], file)
 	if err != nil {
 		return err
 	}
-	return showContents(c, plain)
+	return showContents(c, backup)
 }
 
 func backupLines(h *transport.BackupHead) []string {
@@ -213,11 +229,16 @@ func backupLines(h *transport.BackupHead) []string {
 }
 
 // showContents checks a decrypted backup and prints what it contains.
-func showContents(c *command.Call, plain []byte, foot ...string) error {
-	v, err := c.Host.Nodes.CheckBackup(plain)
+func showContents(c *command.Call, backup *transport.Backup, foot ...string) error {
+	v, err := c.Host.Nodes.CheckBackup(backup.State)
 	if err != nil {
 		return err
 	}
+	held, err := backup.EachFile(func(task.File, io.Reader) error { return nil })
+	if err != nil {
+		return err
+	}
+	v.MissingFiles = transport.StillMissing(v.MissingFiles, held)
 	v.Seeds = nil
 	lines := append(backupLines(&v.BackupHead), fmt.Sprintf("  %s; machines in the backup: %s", wording.Count(v.Jobs, "unfinished job"), strings.Join(v.Machines, ", ")),
 		fmt.Sprintf("  clients in the backup: %s; %s", screen.OrNone(v.Clients), wording.Count(v.Tokens, "token")),
@@ -240,19 +261,21 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 	if err != nil {
 		return err
 	}
-	file, err := readBackup(ctx, c, c.Args[0], transport.ReadBackup)
+	reading, closeFile := context.WithCancel(ctx)
+	defer closeFile()
+	file, err := readBackup(reading, c, c.Args[0], transport.ReadBackup)
 	if err != nil {
 		return err
 	}
 	if err := checkStopped(ctx, c); err != nil && !c.Opt.DryRun {
 		return err
 	}
-	plain, err := openBackup(ctx, c, c.Args[0], file)
+	backup, err := openBackup(ctx, c, c.Args[0], file)
 	if err != nil {
 		return err
 	}
 	if c.Opt.DryRun {
-		return showContents(c, plain, "  nothing was changed")
+		return showContents(c, backup, "  nothing was changed")
 	}
 	if err := c.Host.NoSecondNode(ctx); err != nil {
 		return err
@@ -263,16 +286,21 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 	if _, err := likeLegacyNode(ctx, c, &cfg); err != nil {
 		return err
 	}
-	how := recovery.How{Replace: c.Flags.Bool("replace"), KeepClients: c.Flags.Bool("keep-clients"), Without: c.Flags.StringSlice("without")}
-	if err := confirmRestore(ctx, c, plain, how); err != nil {
+	how := recovery.How{Replace: replacesNode(c), Force: c.Flags.Bool("force"), KeepClients: c.Flags.Bool("keep-clients"), Without: c.Flags.StringSlice("without")}
+	if err := confirmRestore(ctx, c, backup.State, how); err != nil {
 		return err
 	}
-	v, err := c.Host.Nodes.Restore(ctx, cfg, plain, how)
+	v, err := c.Host.Nodes.Restore(ctx, cfg, backup, how)
 	if err != nil {
 		return err
 	}
+	closeFile()
 	v.Seeds = nil
-	return startNode(ctx, c, cfg, func() error { return reportRestored(c, v) })
+	if err := startNode(ctx, c, cfg, func() error { return reportRestored(c, v) }); err != nil || v.FilesProblem == "" {
+		return err
+	}
+	return &exit.Error{Code: exit.Bad, Detail: "the cluster is restored, but not all files of its schedules: " + v.FilesProblem,
+		Hint: "Submit the job files of those schedules again."}
 }
 
 // confirmRestore lists the machines and clients that the restored cluster will accept, and asks for confirmation. Only the user knows whether
@@ -329,5 +357,5 @@ func checkStopped(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	return &exit.Error{Code: exit.Conflict, Detail: "a node is already running with the data folder " + c.Reach.DataDir() + ": nothing was changed.",
-		Hint: "Remove it from its cluster (" + paste.Command("lanjobs leave --force") + "), stop it (" + paste.Command("lanjobs stop") + "), or use another folder (--data-dir)"}
+		Hint: "Stop it (" + paste.Command("lanjobs stop") + ") and add --replace, or use another folder (--data-dir)"}
 }

@@ -37,7 +37,7 @@ func joinAndInstall(ctx context.Context, c *command.Call, cfg local.Config, toke
 	if err != nil {
 		return err
 	}
-	if isMemberFor(cfg.DataDir, token) && !c.Flags.Bool("replace") {
+	if isMemberFor(cfg.DataDir, token) && !replacesNode(c) {
 		return finishInstall(ctx, c, target)
 	}
 	created := slices.Concat(missingFolders(cfg.DataDir), missingFolders(filepath.Dir(target)))

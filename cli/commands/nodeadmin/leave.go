@@ -11,6 +11,7 @@ import (
 	"lanjobs/cli/localnode/host"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/node/machine/local"
+	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
@@ -20,7 +21,8 @@ func leaveCommand() *command.Command {
 	return &command.Command{
 		Name: "leave", Short: "remove this machine from its cluster; its data is moved aside",
 		Long: `The machine stops its tasks so that they can continue elsewhere, hands over leadership and tells the other members.
-With --force, the command also works if the local node cannot start.
+It refuses if no other machine has a schedule, an unfinished job or a result that nobody has fetched, and names them.
+With --force, the command goes on, also if the local node cannot start.
 To rename a machine, let it leave, and then join again under the new name:
   lanjobs join PEER --node-name NAME
 The machine's data stays in its data folder, which the command names. To remove everything: lanjobs help uninstall`,
@@ -37,6 +39,11 @@ func runLeave(ctx context.Context, c *command.Call) error {
 	}
 	if err != nil {
 		return err
+	}
+	if !c.Flags.Bool("force") {
+		if err := checkLeave(ctx, c); err != nil {
+			return err
+		}
 	}
 	question, end := fmt.Sprintf("Remove machine %s from cluster %q?", v.SelfName, v.Name), fmt.Sprintf("%s has left %q", v.SelfName, v.Name)
 	switch origin := originOf(ctx, c, v); {
@@ -57,6 +64,15 @@ func runLeave(ctx context.Context, c *command.Call) error {
 		return err
 	}
 	return reportLeft(c, end)
+}
+
+// checkLeave returns an error if the running node has an only copy.
+func checkLeave(ctx context.Context, c *command.Call) error {
+	_, err := c.API.Write(ctx, apitype.LeaveCluster.With(apitype.LeaveBody{DryRun: true}), client.Limit(leaveTimeout))
+	if errors.Is(err, task.ErrConflict) || errors.Is(err, task.ErrNoLeader) || ctx.Err() != nil {
+		return err
+	}
+	return nil // a node of 0.13.0 refuses the field, and a sick one must be able to leave
 }
 
 // originOf returns how the local member has come to this machine. It is "" if the member has always run here, or does not say.

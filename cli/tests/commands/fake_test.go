@@ -128,6 +128,10 @@ func newFakeAPI(t *testing.T) *fakeAPI {
 	f.pairs()
 	f.Reply(apitype.InitCluster, f.init)
 	f.HandleRaw(apitype.LeaveCluster.Request, func(w http.ResponseWriter, r *http.Request) {
+		var b apitype.LeaveBody
+		if json.NewDecoder(r.Body).Decode(&b) != nil || b.DryRun {
+			return
+		}
 		select {
 		case <-time.After(f.leaving):
 			f.change(func() { f.gone = true })

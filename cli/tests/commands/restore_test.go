@@ -48,7 +48,7 @@ func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
 		b.w.Host.Nodes.CheckBackup = func([]byte) (*transport.RestoreView, error) {
 			return &transport.RestoreView{BackupHead: head, Machines: []string{"one", "sold"}, Clients: []string{"anna@laptop"}}, nil
 		}
-		b.w.Host.Nodes.Restore = func(_ context.Context, _ local.Config, _ []byte, h recovery.How) (*transport.RestoreView, error) {
+		b.w.Host.Nodes.Restore = func(_ context.Context, _ local.Config, _ *transport.Backup, h recovery.How) (*transport.RestoreView, error) {
 			how = &h
 			return &transport.RestoreView{BackupHead: head, Node: "mini-1", NewGeneration: 2, Machines: []string{"one"}, Withdrawn: []string{"sold"}}, nil
 		}

@@ -64,7 +64,7 @@ func TestNamesThatANodeWritesAreListed(t *testing.T) {
 	d.Must("run", "--local", "--", "echo", "hello")
 	checkAllListed(t, d.Path("data"))
 	checkAllListed(t, d.Path("data-run"))
-	d.Must("leave", "--yes")
+	d.Must("leave", "--yes", "--force") // nobody has fetched the result
 	checkAllListed(t, d.Path("data"))
 }
 

@@ -139,6 +139,9 @@ func (c Config) ListenAddr(s Settings) (netip.AddrPort, error) {
 	return addr, nil
 }
 
+// FilesDir returns the folder of the stored input files and results.
+func (c Config) FilesDir() string { return filepath.Join(c.DataDir, "files") }
+
 // AuditDir returns the folder of the audit log.
 func (c Config) AuditDir() string { return filepath.Join(c.DataDir, "audit") }
 

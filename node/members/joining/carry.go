@@ -50,6 +50,23 @@ func Carry(ctx context.Context, cfg local.Config, peer string, worker bool) (clu
 	})
 }
 
+// IsOwnCluster reports whether a join leads into the cluster that this machine's data is from. token or peer may be "".
+func IsOwnCluster(ctx context.Context, cfg local.Config, peer, token string) bool {
+	self, err := identity.Load(cfg.DataDir)
+	if err != nil || !self.Member() {
+		return false
+	}
+	if token != "" || peer == "" {
+		return self.Cluster.HasIssued(token)
+	}
+	_, addr, err := join.PeerAddr(FindPeer(ctx, cfg, peer))
+	if err != nil {
+		return false
+	}
+	r, err := askHistory(ctx, cfg.Clock, self, addr)
+	return err == nil && r.Cluster.ID == self.Cluster.ID
+}
+
 // leastCount is above the number of starts of any node, in case the machine's clock shows a date near 1970.
 const leastCount = 1_000_000
 

@@ -91,7 +91,7 @@ func decode(head *transport.BackupHead, data []byte) (_ *fsm.State, err error) {
 	return fsm.Decode(data)
 }
 
-// Check reads a backup and describes its content without restoring it.
+// Check reads the state of a backup and describes it without restoring it.
 func Check(plain []byte) (*transport.RestoreView, error) {
 	head, state, err := read(plain)
 	if err != nil {
@@ -121,21 +121,15 @@ func newestJobs(state *fsm.State) (jobs []transport.BackupJob) {
 	return jobs
 }
 
-// missingFiles returns RestoreView.MissingFiles. The ledger holds only small files itself.
+// missingFiles returns the RestoreView.MissingFiles of a state, which holds only small files itself.
 func missingFiles(state *fsm.State) (missing []transport.MissingFiles) {
-	add := func(of transport.MissingFiles, spec *task.Spec) {
-		of.Files = task.Map(spec.StoredFiles(), func(f task.File) string { return f.Name })
-		if len(of.Files) > 0 {
-			missing = append(missing, of)
-		}
-	}
 	for _, s := range state.Schedules.All() {
-		add(transport.MissingFiles{Schedule: s.Name}, &s.Spec.Spec)
+		missing = append(missing, transport.NewMissingFiles(s.Name, "", s.Spec.StoredFiles()))
 	}
 	for j := range state.Jobs.Each {
 		if !j.State.Final() {
-			add(transport.MissingFiles{Job: j.ID}, &j.Spec.Spec)
+			missing = append(missing, transport.NewMissingFiles("", j.ID, j.Spec.StoredFiles()))
 		}
 	}
-	return missing
+	return transport.StillMissing(missing, nil)
 }

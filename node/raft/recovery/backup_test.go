@@ -9,7 +9,6 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/task"
-	"lanjobs/task/spec/jobfile"
 	"lanjobs/transport"
 )
 
@@ -42,18 +41,12 @@ func TestBackupNamesTheFilesThatItLacks(t *testing.T) {
 	large := task.File{Name: "weights.bin", Mode: 0o644, Size: 600_000, Sum: task.Sum(strings.Repeat("a", 64))}
 	small := task.File{Name: "score.py", Mode: 0o644, Data: []byte("pass")}
 	submit := func(id task.JobID, text string, files ...task.File) {
-		spec, _ := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
-		spec.Files = files
-		data, _ := spec.CanonicalJSON()
-		sum := spec.Sum()
-		c := fsm.NewSubmitJob(spec, data, sum[:])
-		c.Job = id
-		state.ApplyEntry(state.Index+1, &fsm.Entry{Commands: []fsm.Command{&c}})
+		mustApply(t, state, submitOf(id, text, files...))
 	}
 	submit("j1", "name: score\nschedule: {every: 1h}\nrun: date\n", small, large)
 	submit("j2", "name: whole\nschedule: {every: 1h}\nrun: date\n", small)
 	submit("j3", "name: once\nrun: date\n", large)
-	want := []transport.MissingFiles{{Schedule: "score", Files: []string{large.Name}}, {Job: "j3", Files: []string{large.Name}}}
+	want := []transport.MissingFiles{transport.NewMissingFiles("score", "", []task.File{large}), transport.NewMissingFiles("", "j3", []task.File{large})}
 	if got := restoreView(&transport.BackupHead{}, state).MissingFiles; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

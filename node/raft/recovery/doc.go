@@ -8,5 +8,6 @@
 //
 //   - If a step fails before the identity file is saved, the new generation does not take effect.
 //   - If the old machines come back, they join the new generation or stop (see package generations).
+//   - Restore and others refuse to move a data folder aside while it has an only copy (CheckOnlyCopies), unless the user forces them.
 //   - A backup may contain access that was revoked later, so Restore removes tokens, clients and the machines that the user lists.
 package recovery

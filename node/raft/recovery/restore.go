@@ -1,13 +1,16 @@
 package recovery
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"time"
 
 	"lanjobs/fsm"
+	"lanjobs/node/files/filestore"
 	"lanjobs/node/machine/local"
 	"lanjobs/node/raft/raftstore"
 	"lanjobs/task"
@@ -19,23 +22,29 @@ import (
 // How holds the user's options for a restore.
 type How struct {
 	Replace     bool     // set existing data in the folder aside instead of failing
+	Force       bool     // do so even if the data has an only copy that the backup lacks
 	KeepClients bool     // clients of the backup need not log in again
 	Without     []string // names of machines, and names or ids of clients, that lose their access
 }
 
 // Restore recreates a cluster from a backup, as a new generation. The stopped node gets a new id and becomes the only voter.
 // Restore revokes the backup's join tokens and, by default, its client logins.
-func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*transport.RestoreView, error) {
+func Restore(ctx context.Context, cfg local.Config, backup *transport.Backup, how How) (*transport.RestoreView, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	head, state, err := read(plain)
+	head, state, err := read(backup.State)
 	if err != nil {
 		return nil, err
 	}
 	addr, err := cfg.ListenAddr(local.Settings{})
 	if err != nil {
 		return nil, err
+	}
+	if !how.Force {
+		if err := checkStopped(cfg, state); err != nil {
+			return nil, err
+		}
 	}
 	above := []uint64{head.Generation, state.Cluster.Generation}
 	old, err := identity.Load(cfg.DataDir)
@@ -74,21 +83,57 @@ func Restore(ctx context.Context, cfg local.Config, plain []byte, how How) (*tra
 	}
 	h := &raftstore.History{State: state, Events: [][]task.Event{events}, Index: max(state.Index, 1), Term: state.Cluster.Term + 1}
 	settings := local.Settings{Listen: cfg.Listen, Seeds: head.Seeds, Begin: begin, Rules: cfg.Rules.Over(rules)}
+	var held map[task.Sum]bool
+	var filesErr error // the state is worth more than the files, so the restore goes on
 	err = local.ReplaceNode(cfg.DataDir, self, settings, func(*local.Store) error {
 		if err := raftstore.WriteNext(raftstore.Config{DataDir: cfg.DataDir, Self: self.NodeID, Generation: self.Cluster.Generation, Log: cfg.Log}, h); err != nil {
 			return err
 		}
-		return writeAudit(cfg, h.Events)
+		if err := writeAudit(cfg, h.Events); err != nil {
+			return err
+		}
+		held, filesErr = storeFiles(ctx, cfg, backup)
+		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
 	v := restoreView(head, state)
+	v.MissingFiles = transport.StillMissing(v.MissingFiles, held)
+	if filesErr != nil {
+		v.FilesProblem = task.Explain(filesErr).Detail
+	}
 	v.Node = self.Name
 	v.Fingerprint = ca.Fingerprint().Short()
 	v.Addresses = local.Addresses(addr)
 	v.NewGeneration, v.Withdrawn = identity.GenerationNumber(self.Cluster.Generation), withdrawn
 	return v, nil
+}
+
+// storeFiles puts the files of a backup into the node's store, and returns those that it now has.
+func storeFiles(ctx context.Context, cfg local.Config, backup *transport.Backup) (map[task.Sum]bool, error) {
+	needsAll := func(_ context.Context, sums []task.Sum, _ bool) (filestore.Uses, error) {
+		return filestore.Uses{Needed: sums}, nil
+	}
+	store, err := filestore.Open(filestore.Config{Dir: cfg.FilesDir(), Clock: cfg.Clock, Needed: needsAll})
+	if err != nil {
+		return nil, err
+	}
+	held, err := backup.EachFile(func(f task.File, content io.Reader) error {
+		if store.Has(ctx, f.Sum) { // stored files are not moved aside with their node
+			return nil
+		}
+		in, err := store.Begin(f.Sum)
+		if err != nil {
+			return err
+		}
+		defer in.Discard()
+		if err := in.Append(ctx, content, f.Size); err != nil {
+			return err
+		}
+		return in.Commit(ctx, f.Sum)
+	})
+	return held, cmp.Or(err, store.Sync())
 }
 
 // newMember creates a node identity and signs its certificate with the CA key from the backup.

@@ -98,7 +98,7 @@ func TestRestoreRecordsRevocations(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := local.Config{DataDir: t.TempDir(), Name: "new", Listen: "127.0.0.1:7420", Version: "0.1.0", Log: slog.New(slog.DiscardHandler), Slots: 1, Clock: sysclock.New()}
-	v, err := Restore(t.Context(), cfg, plain, How{Without: []string{"sold"}})
+	v, err := Restore(t.Context(), cfg, &transport.Backup{State: plain}, How{Without: []string{"sold"}})
 	if err != nil {
 		t.Fatal(err)
 	}

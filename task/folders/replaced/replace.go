@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -155,6 +156,15 @@ func (f *oldFile) read() (Version, error) {
 
 // WriteFile is fsync.WriteFile for a path that the user has named. It keeps the file that is there beside it. isDisposable may be nil.
 func WriteFile(path string, data []byte, clock task.Clock, isDisposable func(Version) bool) (Kept, error) {
+	fill := func(to io.Writer) error {
+		_, err := to.Write(data)
+		return err
+	}
+	return Write(path, fill, clock, isDisposable)
+}
+
+// Write is WriteFile for the content that fill writes.
+func Write(path string, fill func(io.Writer) error, clock task.Clock, isDisposable func(Version) bool) (Kept, error) {
 	dir := filepath.Dir(path)
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -163,7 +173,15 @@ func WriteFile(path string, data []byte, clock task.Clock, isDisposable func(Ver
 	defer root.Close()
 	draft := draftName()
 	defer func() { _ = fileop.RemoveIn(root, draft) }() // it is gone after the rename
-	if err := fsync.WriteFile(filepath.Join(dir, draft), data); err != nil {
+	file, err := root.OpenFile(draft, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return Kept{}, err
+	}
+	err = fill(file)
+	if err == nil {
+		err = fsync.Contents(file)
+	}
+	if err := cmp.Or(err, file.Close()); err != nil {
 		return Kept{}, err
 	}
 	keeper := Folder{Dir: dir, Clock: clock}.KeeperFor(User)

@@ -20,6 +20,8 @@ type InitView struct {
 // LeaveBody asks this node to leave the cluster.
 type LeaveBody struct {
 	Force bool `json:"force"`
+	// DryRun changes nothing, and fails with 409 if this machine has an only copy that a leave would lose.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // DoctorBody requests checks of the named machines, or by default of the machine that receives it.
