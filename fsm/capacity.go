@@ -244,7 +244,7 @@ func pruneEvictions(jobs []*Job, bytes int64) []*Job {
 }
 
 // ledgerFullHint returns the hint for a "ledger is full" error, which tells the user how to free space. It names the largest finished job that
-// cannot be evicted, and then the largest unfinished job.
+// cannot be evicted, the name with the most jobs that await a download, and then the largest unfinished job.
 func (s *State) ledgerFullHint() string {
 	var largest [2]*Job // of the unfinished jobs, and of the finished ones that are not deletable
 	sizeOf := func(j *Job) int64 { return j.size() + j.Spec.size }
@@ -264,6 +264,9 @@ func (s *State) ledgerFullHint() string {
 			describe(j), paste.Command("lanjobs get %s", j.ID), paste.Command("lanjobs rm %s", j.ID)))
 	} else if j != nil && sizeOf(j) >= largeJob {
 		ways = append(ways, fmt.Sprintf("Delete the finished job %s: %s", describe(j), paste.Command("lanjobs rm %s", j.ID)))
+	}
+	if hint := s.UnfetchedHint(); hint != "" {
+		ways = append(ways, hint+" ·")
 	}
 	if j := largest[0]; j != nil {
 		ways = append(ways, fmt.Sprintf("The largest unfinished job is %s. Wait for it, or: %s", describe(j), paste.Command("lanjobs cancel %s", j.ID)))

@@ -53,6 +53,7 @@
 //	execs.go          jobs that run one command beside a running task
 //	callers.go        jobs that are tied to the process that has submitted them
 //	retention.go      deleting finished jobs, and finding the files and logs that they leave
+//	downloads.go      keeping jobs whose results nobody has downloaded, and the newest success of a schedule
 //
 // Running a shard:
 //

@@ -108,7 +108,11 @@ func (c *SetJob) apply(s *State) Result {
 	case done != nil:
 		return *done
 	case c.Action == JobFetched:
-		s.editFor(j, c.RequestID).j.Fetched = j.State.Final()
+		e := s.editFor(j, c.RequestID)
+		if j.awaitsDownload() {
+			e.restartRetention()
+		}
+		e.j.Fetched = j.State.Final()
 		return Result{Job: j.ID}
 	case c.Action == JobSeen:
 		if j.State == task.JobFailed || j.State == task.JobExpired {

@@ -107,14 +107,14 @@ func (js *Jobs) isExpiryTimerValid(e ready.Entry) bool {
 	return ok && int64(at) == e.At
 }
 
-// Collectable returns up to n jobs that CollectJobs would remove, the oldest first. It may look at every job.
-func (js *Jobs) Collectable(uptime task.Millis, n int) (ids []task.JobID) {
+// oldestCollectable returns up to n jobs that CollectJobs would remove, the oldest first, except those in kept. It may look at every job.
+func (js *Jobs) oldestCollectable(uptime task.Millis, n int, kept jobSet) (ids []task.JobID) {
 	surplus := js.evictionCutoff(uptime)
 	js.Each(func(j *Job) bool {
 		if j.justSubmitted(uptime) {
 			return false
 		}
-		if j.collectable(uptime, surplus) {
+		if j.collectable(uptime, surplus) && !kept[j.ID] {
 			ids = append(ids, j.ID)
 		}
 		return len(ids) < n

@@ -148,7 +148,7 @@ func (s *State) levelOfContent() int {
 		if len(j.Previous) > 0 {
 			level = max(level, task.PreviousResults.Level)
 		}
-		if level < task.StrictDefaults.Level && j.hasShard((*Shard).storesWritten) {
+		if level < task.StrictDefaults.Level && (j.DownloadedUptime != 0 || j.hasShard((*Shard).storesWritten)) {
 			level = task.StrictDefaults.Level
 		}
 		if j.Edits.Count > 0 {

@@ -19,6 +19,7 @@ type CollectJobs struct {
 // apply deletes the named jobs, after checking again that each may be deleted.
 func (c *CollectJobs) apply(s *State) Result {
 	surplus := s.Jobs.evictionCutoff(s.Uptime)
+	kept := s.newestSuccesses()
 	for _, id := range c.Jobs {
 		if c.Chosen {
 			surplus = -1
@@ -27,11 +28,11 @@ func (c *CollectJobs) apply(s *State) Result {
 			}
 		}
 		j := s.Jobs.Get(id)
-		if j == nil || !j.collectable(s.Uptime, surplus) {
+		if j == nil || !j.collectable(s.Uptime, surplus) || kept[id] {
 			continue
 		}
 		reason := "retention"
-		if s.Uptime-j.EndedUptime < j.Spec.Retain {
+		if !j.isPastRetention(s.Uptime) {
 			reason = "more than " + itoa(task.MaxFinishedJobs) + " finished jobs"
 		}
 		s.Jobs.remove(j)
@@ -49,9 +50,10 @@ func (js *Jobs) finishedOverLimit() int { return len(js.at) - js.live - task.Max
 // all jobs.
 func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 	c, js := &CollectJobs{Chosen: true}, &s.Jobs
+	kept := s.newestSuccesses()
 	// The table spans all sequence numbers from the oldest stored job on, so near the table's limit the oldest jobs must go first.
 	if js.finishedOverLimit() <= 0 || js.table.Span() > maxJobSpan/2 {
-		return &CollectJobs{Jobs: js.Collectable(uptime, n)}
+		return &CollectJobs{Jobs: js.oldestCollectable(uptime, n, kept)}
 	}
 	left, share, extra := js.fairShare()
 	nameHasTooMany := func(count int) bool { return count > share || count == share && extra > 0 }
@@ -68,7 +70,7 @@ func (s *State) NextCollectJobs(uptime task.Millis, n int) *CollectJobs {
 			*count--
 			surplus = j.Seq
 		}
-		if j.collectable(uptime, surplus) {
+		if j.collectable(uptime, surplus) && !kept[j.ID] {
 			c.Jobs = append(c.Jobs, j.ID)
 		}
 		return len(c.Jobs) < n

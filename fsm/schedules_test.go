@@ -237,7 +237,7 @@ func TestAYearOfAScheduleEveryMinute(t *testing.T) {
 			b.Commands = append([]Command{report}, b.Commands...)
 		}
 		if i%200 == 0 {
-			b.Commands = append(b.Commands, &CollectJobs{Jobs: s.Jobs.Collectable(s.Uptime, 200)})
+			b.Commands = append(b.Commands, &CollectJobs{Jobs: s.Jobs.oldestCollectable(s.Uptime, 200, nil)})
 		}
 		r, _ := s.ApplyEntry(uint64(i), b)
 		n := len(r) - 1

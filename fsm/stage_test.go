@@ -412,16 +412,16 @@ func TestOldestFinishedJobsAreDeletedAboveLimit(t *testing.T) {
 		id := task.JobID(fmt.Sprint("j", i))
 		l.s.ApplyEntry(1, &Entry{Commands: []Command{&SubmitJob{Job: id, Spec: one.Spec, Digest: one.Digest}, &CancelJob{Job: id}}})
 	}
-	if ids := l.s.Jobs.Collectable(l.s.Uptime, 9); len(ids) != 0 {
+	if ids := l.s.Jobs.oldestCollectable(l.s.Uptime, 9, nil); len(ids) != 0 {
 		t.Fatalf("%v: a repeat of their submits may still come", ids)
 	}
 	l.s.ApplyEntry(2, &Entry{Idle: requestWindow})
-	ids := l.s.Jobs.Collectable(l.s.Uptime, 9)
+	ids := l.s.Jobs.oldestCollectable(l.s.Uptime, 9, nil)
 	if fmt.Sprint(ids) != "[j0 j1 j2]" {
 		t.Fatal(ids)
 	}
 	l.s.ApplyEntry(2, &Entry{Commands: []Command{&CollectJobs{Jobs: append(ids, "j3", "old")}}})
-	if l.s.Jobs.Get("j0") != nil || l.s.Jobs.Get("j2") != nil || l.s.Jobs.Get("j3") == nil || l.s.Jobs.Get("old") == nil || len(l.s.Jobs.Collectable(l.s.Uptime, 9)) != 0 {
+	if l.s.Jobs.Get("j0") != nil || l.s.Jobs.Get("j2") != nil || l.s.Jobs.Get("j3") == nil || l.s.Jobs.Get("old") == nil || len(l.s.Jobs.oldestCollectable(l.s.Uptime, 9, nil)) != 0 {
 		t.Fatal("not the three oldest finished ones were collected")
 	}
 }

@@ -21,7 +21,7 @@ type Kind[T any] struct {
 	Many string          // the plural for messages, such as "queues"
 	Name func(*T) string // returns the name by which the API finds an item
 
-	Found func(*Call, *T) // is called with each item that Get has fetched; may be nil
+	Check func(*Call, *T) error // may refuse an item that Get has fetched; may be nil
 
 	Paged  bool                             // the API returns the list in pages
 	Keep   func(*Call, *T) bool             // reports whether to list an item; if nil, all items are listed
@@ -92,10 +92,16 @@ func (k Kind[T]) Show(answer func(*Call, *T) screen.Answer) func(context.Context
 // Get fetches one item of this kind from the API.
 func (k Kind[T]) Get(ctx context.Context, c *Call, ref string) (*T, error) {
 	v, err := c.API.Read(ctx, k.One.At(ref))
-	if err == nil && k.Found != nil {
-		k.Found(c, v)
+	if err == nil && k.Check != nil {
+		err = k.Check(c, v)
 	}
 	return v, err
+}
+
+// Checking returns a copy of the kind with another Check.
+func (k Kind[T]) Checking(check func(*Call, *T) error) Kind[T] {
+	k.Check = check
+	return k
 }
 
 // Change changes one item through the API. It returns the updated item and a message for the user.

@@ -31,7 +31,7 @@ func (h *wholeJobHandlers) archive(w http.ResponseWriter, q *request) error {
 	case !partial && j.State != task.JobSucceeded:
 		return notSucceeded(&j)
 	}
-	results, folders, err := h.results(ctx, q)
+	results, listed, err := h.results(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -42,19 +42,25 @@ func (h *wholeJobHandlers) archive(w http.ResponseWriter, q *request) error {
 				return err
 			}
 		}
-		for _, name := range folders {
+		for _, name := range apitype.EmptyFoldersOf(listed) {
 			header := &tar.Header{Typeflag: tar.TypeDir, Name: name + "/", Mode: 0o755, ModTime: q.arrived.Truncate(time.Second)}
 			if err := out.WriteHeader(header); err != nil {
 				return err
 			}
 		}
-		return out.Close()
+		if err := out.Close(); err != nil {
+			return err
+		}
+		if !j.ColleaguesJob {
+			h.files.noteDownloads(w, q, listed)
+		}
+		return nil
 	})
 }
 
-// results lists the selected results of a job, and their empty folders. It returns an error unless each has a name of its own and is
-// on a machine that answers.
-func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apitype.ResultView, folders []string, _ error) {
+// results returns the selected results of a job: in out without the equal copies of a file, and in listed with them. It returns an error
+// unless each has a name of its own and is on a machine that answers.
+func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out, listed []apitype.ResultView, _ error) {
 	query := q.copyQuery("stage", "shards")
 	selects := len(query) > 0
 	query.Set("copies", "1")
@@ -83,7 +89,7 @@ func (h *wholeJobHandlers) results(ctx context.Context, q *request) (out []apity
 		}
 		first[r.Name], out = r, append(out, *r)
 	}
-	return out, apitype.EmptyFoldersOf(list.Items), nil
+	return out, list.Items, nil
 }
 
 // pack adds a result to an archive, and verifies its checksum.

@@ -115,7 +115,12 @@ func (h *submitHandlers) submitLines(ctx context.Context, q *request) (*reply, e
 	var open []*submission
 	var jobs []fsm.SubmitJob
 	for _, s := range q.lines {
-		if !s.done && s.problem == nil {
+		if s.done || s.problem != nil {
+			continue
+		}
+		if err := h.checkOwner(q, s); err != nil {
+			s.problem = task.Explain(err)
+		} else if !s.done {
 			open, jobs = append(open, s), append(jobs, s.command(q.By))
 		}
 	}

@@ -48,9 +48,9 @@ func TestACancelNamesTheOwnerAndTheJobsThatGoOn(t *testing.T) {
 	first := c.submitAs("anna@nas", "/v1/jobs", hello)
 	c.submitAs("ben@pc", "/v1/jobs", hello)
 	second := c.submitAs("anna@laptop (c1f3)", "/v1/jobs", hello)
-	c.submitAs("ben@pc", "/v1/jobs", hello)
+	bens := c.submitAs("ben@pc", "/v1/jobs", hello)
 	for range 2 {
-		after := c.jobAs("anna@nas", "DELETE", "/v1/jobs/hello").AfterCancel
+		after := c.jobAs("anna@nas", "DELETE", "/v1/jobs/"+string(bens)).AfterCancel
 		if after == nil || !after.ColleaguesJob || !slices.Equal(after.OwnNamesakes, []task.JobID{second, first}) || after.OtherNamesakes != 1 {
 			t.Errorf("%+v", after)
 		}

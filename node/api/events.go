@@ -232,8 +232,10 @@ func (h *eventHandlers) filter(q *request) observe.Filter {
 	}
 	h.views.Ledger.Read(func(s *fsm.State) {
 		if f.Job != "" {
-			if j, err := view.FindJob(s, string(f.Job)); err == nil {
+			if j, err := findToRead(s, q, string(f.Job)); err == nil {
 				f.Job, f.Oldest = j.ID, j.Index
+			} else if errors.Is(err, task.ErrConflict) { // a job that was not found may still have events
+				q.fail(err)
 			}
 		}
 		if n, err := view.FindNode(s, f.Node); err == nil && f.Node != "" {

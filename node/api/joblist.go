@@ -201,7 +201,7 @@ func (h *jobHandlers) listDead(_ context.Context, q *request) (*apitype.List[api
 	return h.look(q, func(v *view.View) (*apitype.List[apitype.DeadGroup], error) {
 		jobs := v.Jobs.NewestFirst
 		if ref := q.query.Get("job"); ref != "" {
-			only, err := view.FindJob(v.State, ref)
+			only, err := findToRead(v.State, q, ref)
 			if err != nil {
 				return nil, err
 			}

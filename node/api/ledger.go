@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 
+	"golang.org/x/sync/semaphore"
+
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
 	"lanjobs/task/format/apitype"
@@ -14,6 +16,12 @@ import (
 type ledgerAccess struct {
 	views  *view.Source
 	leader Leader
+
+	scheduleLock *semaphore.Weighted // see lockSchedules
+}
+
+func newLedgerAccess(views *view.Source, leader Leader) ledgerAccess {
+	return ledgerAccess{views, leader, semaphore.NewWeighted(1)}
 }
 
 // look calls f with a view of the ledger and returns its result. If the request has an invalid parameter, look returns that error instead.
@@ -37,16 +45,20 @@ type resource[T, V any] struct {
 	ledgerAccess
 	lookup func(s *fsm.State, ref string) (T, error)
 	show   func(*view.View, T) V
+	check  func(*fsm.State, *request, T) error // may refuse the item that lookup has found; may be nil
 }
 
 func newResource[T, V any](l ledgerAccess, lookup func(*fsm.State, string) (T, error), show func(*view.View, T) V) resource[T, V] {
-	return resource[T, V]{l, lookup, show}
+	return resource[T, V]{ledgerAccess: l, lookup: lookup, show: show}
 }
 
 // find looks up the item that a request names, calls f with it while the ledger is locked, and returns f's result.
 func (r resource[T, V]) find[R any](q *request, f func(*view.View, T) (*R, error)) (*R, error) {
 	return r.look(q, func(v *view.View) (*R, error) {
 		item, err := r.lookup(v.State, q.ref)
+		if err == nil && r.check != nil {
+			err = r.check(v.State, q, item)
+		}
 		if err != nil {
 			return nil, err
 		}

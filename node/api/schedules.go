@@ -54,7 +54,9 @@ func (h *scheduleHandlers) list(_ context.Context, q *request) (*apitype.List[ap
 func (h *scheduleHandlers) details(_ context.Context, q *request) (*apitype.ScheduleView, error) {
 	next := q.count("next", defaultNext, maxNext)
 	return h.find(q, func(v *view.View, s *fsm.Schedule) (*apitype.ScheduleView, error) {
-		return new(withRevision(v, s, next)), nil
+		out := withRevision(v, s, next)
+		out.ColleaguesSchedule = isColleagues(s, q)
+		return &out, nil
 	})
 }
 
@@ -84,6 +86,11 @@ func (h *scheduleHandlers) edit(ctx context.Context, q *request, b apitype.EditB
 	if err != nil {
 		return nil, err
 	}
+	unlock, err := h.lockToChange(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	edited.setRequestID(q.id)
 	command := edited.command(q.By)
 	command.Replaces = b.Revision
@@ -118,6 +125,11 @@ func (h *scheduleHandlers) act(act fsm.ScheduleAction) handlerOf[*apitype.Schedu
 
 // remove answers DELETE /v1/schedules/{ref}. The jobs that the schedule has started are not affected.
 func (h *scheduleHandlers) remove(ctx context.Context, q *request) (*apitype.ScheduleView, error) {
+	unlock, err := h.lockToChange(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
 	removed := h.resource
 	removed.show = func(v *view.View, s *fsm.Schedule) apitype.ScheduleView { return v.ScheduleView(s, 0) } // a removed schedule has no future runs
 	return removed.delete(ctx, q, func(s *fsm.Schedule) fsm.Command {

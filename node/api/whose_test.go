@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/transport"
 )
 
 // jobAs sends a request in somebody's name, and returns the job of the reply.
@@ -25,39 +26,90 @@ func (c *cluster) submitAs(by, path, body string) task.JobID {
 	return r.ID
 }
 
-func TestANameThatFindsAColleaguesJobAlsoNamesTheCallers(t *testing.T) {
+// askAs sends a request in somebody's name.
+func (c *cluster) askAs(by, method, path, body string, header ...string) *answer {
+	c.t.Helper()
+	r := httptest.NewRequestWithContext(WithBy(c.t.Context(), by), method, path, strings.NewReader(body))
+	for pair := range slices.Chunk(header, 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	return c.serve(r)
+}
+
+func TestANameNeverChangesAColleaguesJob(t *testing.T) {
+	c := newCluster(t)
+	id := string(c.submitAs("ben@pc", "/v1/jobs", hello))
+	for _, r := range []struct{ method, path, body string }{
+		{"DELETE", "hello", ""},
+		{"POST", "hello/delete", ""},
+		{"POST", "hello/pause", ""},
+		{"POST", "hello/resume", ""},
+		{"POST", "hello/retry", "{}"},
+		{"POST", "hello/priority", `{"priority": 1}`},
+		{"POST", "hello/shards/cancel", `{"shards": []}`},
+		{"POST", "hello/results/fetched", ""},
+		{"POST", "cancel?name=hello&expect=1", ""},
+	} {
+		c.askAs("anna@nas", r.method, "/v1/jobs/"+r.path, r.body).problem(409, "conflict", id+", which belongs to ben@pc")
+	}
+	if j := c.jobAs("anna@nas", "GET", "/v1/jobs/hello"); j.State != task.JobPending || !j.ColleaguesJob {
+		t.Errorf("the job is %s, and a colleague's: %t; want it pending and marked", j.State, j.ColleaguesJob)
+	}
+	c.jobAs("anna@nas", "POST", "/v1/jobs/"+id+"/pause")
+	c.jobAs("ben@laptop (c1f3)", "POST", "/v1/jobs/hello/resume")
+}
+
+func TestANameIsNotReadIfTheCallerHasAnOlderJobOfIt(t *testing.T) {
 	const browser = "browser-on-iphone (c2a0)"
 	c := newCluster(t)
-	c.submitAs(browser, "/v1/jobs", hello)
-	c.submitAs("anna@nas", "/v1/jobs", hello)
 	annas := c.submitAs("anna@laptop (c1f3)", "/v1/jobs", hello)
-	c.submitAs("carl@pc", "/v1/jobs", "{name: other, run: echo}")
 	bens := c.submitAs("ben@pc", "/v1/jobs", hello)
-	for caller, want := range map[string]task.JobID{"anna@nas": annas, "ben@nas": "", "carl@pc": "", browser: ""} {
-		if j := c.jobAs(caller, "GET", "/v1/jobs/hello"); j.ID != bens || j.CallersJob != want {
-			t.Errorf("%s finds %s and %q, want %s and %q", caller, j.ID, j.CallersJob, bens, want)
+	for _, path := range []string{"jobs/hello", "jobs/hello/wait", "jobs/hello/spec", "jobs/hello/results.tar", "dead?job=hello", "events?job=hello"} {
+		c.askAs("anna@nas", "GET", "/v1/"+path, "").problem(409, "conflict", "For your own, write "+string(annas))
+	}
+	for _, caller := range []string{"ben@nas", "carl@pc", browser} {
+		if j := c.jobAs(caller, "GET", "/v1/jobs/hello"); j.ID != bens {
+			t.Errorf("%s finds %s, want %s", caller, j.ID, bens)
 		}
 	}
-	if j := c.jobAs("anna@nas", "GET", "/v1/jobs/"+string(bens)); j.CallersJob != "" {
-		t.Errorf("an id clashes with %s", j.CallersJob)
-	}
 	c.submitAs(browser, "/v1/jobs", hello)
-	if j := c.jobAs("anna@nas", "GET", "/v1/jobs/hello"); j.CallersJob != "" {
-		t.Errorf("a browser's job clashes with %s", j.CallersJob)
+	c.jobAs("anna@nas", "DELETE", "/v1/jobs/hello")
+}
+
+func TestRunsOfAScheduleBelongToEverybody(t *testing.T) {
+	c := newCluster(t)
+	c.submitAs("carl@pc", "/v1/jobs", "{name: build, run: echo}")
+	c.submitAs("anna@nas", "/v1/jobs", "{name: build, schedule: {every: 24h}, run: echo}")
+	run := c.submitAs("ben@pc", "/v1/schedules/build/trigger", "")
+	for _, method := range []string{"GET", "DELETE"} {
+		if j := c.jobAs("carl@pc", method, "/v1/jobs/build"); j.ID != run {
+			t.Errorf("%s finds %s, want %s", method, j.ID, run)
+		}
 	}
 }
 
-func TestRunsOfOneScheduleNeverClash(t *testing.T) {
+func TestAColleaguesScheduleChangesOnlyWithReplace(t *testing.T) {
+	const first, second = "{name: build, schedule: {every: 24h}, run: one}", "{name: build, schedule: {every: 24h}, run: two}"
+	const refusal = "belongs to anna@nas"
 	c := newCluster(t)
-	carls := c.submitAs("carl@pc", "/v1/jobs", "{name: build, run: echo}")
-	c.submitAs("anna@nas", "/v1/jobs", "{name: build, schedule: {every: 24h, overlap: allow}, run: echo}")
-	c.submitAs("anna@nas", "/v1/schedules/build/trigger", "")
-	c.submitAs("ben@pc", "/v1/schedules/build/trigger", "")
-	for caller, want := range map[string]task.JobID{"anna@nas": "", "carl@pc": carls} {
-		if j := c.jobAs(caller, "GET", "/v1/jobs/build"); j.CallersJob != want {
-			t.Errorf("%s is told of %q, want %q", caller, j.CallersJob, want)
-		}
+	c.submitAs("anna@nas", "/v1/jobs", first)
+	spec := strings.Replace(strings.TrimSpace(c.get("/v1/schedules/build/spec?format=json").body), `"run":"one"`, `"run":"two"`, 1)
+	c.askAs("ben@pc", "POST", "/v1/jobs", second).problem(409, "conflict", refusal)
+	c.askAs("ben@pc", "POST", "/v1/jobs?dry_run=1", second).problem(409, "conflict", "--replace")
+	c.askAs("ben@pc", "PUT", "/v1/schedules/build/spec", `{"revision": "any", "spec": `+spec+"}").problem(409, "conflict", refusal)
+	c.askAs("ben@pc", "DELETE", "/v1/schedules/build", "").problem(409, "conflict", refusal)
+	if lines := c.askAs("ben@pc", "POST", "/v1/jobs", `{"spec":`+spec+"}", "Content-Type", transport.ContentTypeSpecs).body; !strings.Contains(lines, refusal) {
+		t.Errorf("a bulk submit is answered %s, want a refusal", lines)
 	}
+
+	c.submitAs("ben@pc", "/v1/jobs", first+" # the same work")
+	var s apitype.ScheduleView
+	if c.askAs("ben@pc", "POST", "/v1/schedules/build/pause", "").ok(&s); s.By != "anna@nas" {
+		t.Errorf("the owner is %s after an equal submit and a pause, want anna@nas", s.By)
+	}
+	c.submitAs("ben@pc", "/v1/jobs?replace=1", second)
+	c.askAs("anna@nas", "DELETE", "/v1/schedules/build", "").problem(409, "conflict", "belongs to ben@pc")
+	c.askAs("anna@nas", "DELETE", "/v1/schedules/build?replace=1", "").ok(&s)
 }
 
 func TestOnlyItsScheduleKnowsAQueuedRun(t *testing.T) {

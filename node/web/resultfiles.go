@@ -48,6 +48,9 @@ func (v *visit) askedFile() fileRef {
 	return fileRef{v.r.PathValue("job"), v.r.PathValue("stage"), v.r.PathValue("shard"), v.query.Get("name"), apitype.AsideIn(v.query)}
 }
 
+// wholeRange asks for all of a file. Unlike a request without a range, it does not count as a download of the result.
+const wholeRange = "bytes=0-"
+
 // open requests a result from the API, which checks the user's role. byteRange is the value of a Range header, or "".
 func (f fileRef) open(ctx context.Context, api *transport.APIClient, byteRange string) (*http.Response, error) {
 	parts := slices.Concat([]string{f.job, f.stage, f.shard}, strings.Split(f.name, "/"))
@@ -116,6 +119,18 @@ func downloadZip(v *visit) {
 	if err := archive.Close(); err != nil {
 		v.abortDownload(err)
 	}
+	if v.r.Method == http.MethodGet && apitype.AsideIn(query) == "" {
+		v.noteDownloads(job.ID, list)
+	}
+}
+
+// noteDownloads tells the cluster that results were sent. If it refuses, as it does for a viewer, the job only stays longer.
+func (v *visit) noteDownloads(job task.JobID, results []apitype.ResultView) {
+	for batch := range slices.Chunk(results, task.MaxDelivered) {
+		if _, err := v.api.Call(v.r.Context(), apitype.MarkDownloaded.At(job).With(apitype.Downloaded(batch))); err != nil {
+			return
+		}
+	}
 }
 
 // unreachable returns an error unless every file can be read now. Once a download has begun, a browser shows no reason for its failure.
@@ -145,7 +160,7 @@ func zipName(r *result, taken map[string]bool) string {
 func withoutBackslashes(name string) string { return strings.ReplaceAll(name, `\`, "_") }
 
 func addToZip(v *visit, archive *zip.Writer, name string, r *result) error {
-	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, "")
+	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, wholeRange)
 	if err != nil {
 		return err
 	}
@@ -193,7 +208,7 @@ func (v *visit) makePicture(side int) (picture []byte, sum string, err error) {
 	defer v.decoding.Release(1)
 	ctx, cancel := transport.WithTimeout(v.r.Context(), v.clock, pictureWait)
 	defer cancel()
-	resp, err := v.askedFile().open(ctx, v.api, "")
+	resp, err := v.askedFile().open(ctx, v.api, wholeRange)
 	if err != nil {
 		return nil, "", err
 	}

@@ -19,7 +19,7 @@ func pauseCommand() *command.Command {
 		Name: "pause", Operands: "JOB…", Min: 1, Max: -1, Short: "pause jobs; running tasks continue",
 		Long: `  lanjobs pause score      then: lanjobs resume score
 All runs of a schedule: lanjobs schedule pause NAME. All jobs of a queue: lanjobs queue pause NAME.`,
-		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", Jobs.Each("", Jobs.Act(apitype.PauseJob, func(j *apitype.JobView) string {
+		Takes: command.TakesNode | command.TakesOutput, Run: wholeJobs("paused", jobsToChange.Each("", Jobs.Act(apitype.PauseJob, func(j *apitype.JobView) string {
 			return fmt.Sprintf("%s %s is paused (%d running). Undo: %s", j.Name, j.ID, j.Shards.Active(), paste.Command("lanjobs resume %s", j.ID))
 		}))),
 	}
@@ -37,7 +37,7 @@ func runResume(ctx context.Context, c *command.Call) error {
 	resumed := func(j *apitype.JobView) string {
 		return fmt.Sprintf("%s %s is resumed: %s to do", j.Name, j.ID, todoText(j))
 	}
-	return Jobs.Each("", Jobs.Act(apitype.ResumeJob, resumed))(ctx, c)
+	return jobsToChange.Each("", Jobs.Act(apitype.ResumeJob, resumed))(ctx, c)
 }
 
 func priorityCommand() *command.Command {
@@ -80,7 +80,7 @@ func runPriority(ctx context.Context, c *command.Call) error {
 	if err != nil || n < 0 || n > task.MaxPriority {
 		return c.Usage("%q is not a number from 0 to %d.", c.Args[1], task.MaxPriority)
 	}
-	j, err := Jobs.Get(ctx, c, c.Args[0])
+	j, err := jobsToChange.Get(ctx, c, c.Args[0])
 	if err != nil {
 		return err
 	}

@@ -47,9 +47,6 @@ func runEvents(ctx context.Context, c *command.Call) error {
 		return whoHad(ctx, c, shards)
 	}
 	q := c.Query("job", "node", "kind", "since")
-	if q.Has("job") {
-		checkName(ctx, c, q.Get("job"))
-	}
 	// The filters are printed if no event matches, so that the user can spot a mistyped one.
 	filters := screen.Optional(" of job %q", q.Get("job")) +
 		screen.Optional(" of node %q", q.Get("node")) +

@@ -20,7 +20,7 @@ const maxExecChoices = 20
 
 // findExecTarget returns the only running task that a reference selects. It names the task if the reference does not.
 func findExecTarget(ctx context.Context, c *command.Call, text string) (*apitype.ShardView, error) {
-	job, ref, err := findJob(ctx, c, text)
+	job, ref, err := resolveOperand(ctx, c, jobsToChange, text, false)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func runRm(ctx context.Context, c *command.Call) error {
 func removeNamed(ctx context.Context, c *command.Call) error {
 	var jobs []*apitype.JobView
 	for _, ref := range c.Args {
-		j, err := Jobs.Get(ctx, c, ref)
+		j, err := jobsToChange.Get(ctx, c, ref)
 		if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/crontab"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/jobwork/await"
 	"lanjobs/cli/jobwork/loader"
 	"lanjobs/cli/terminal/exit"
@@ -45,7 +46,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
 		crontab.Import(),
 		scheduleEditCommand(),
 		{Name: "pause", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "pause schedules; running jobs continue",
-			Takes: command.TakesNode | command.TakesOutput, Run: stopSchedules("", schedules.Act(apitype.PauseSchedule, pausedText))},
+			Takes: command.TakesNode | command.TakesOutput, Run: stopSchedules(schedules, "", schedules.Act(apitype.PauseSchedule, pausedText))},
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.ResumeSchedule, resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE [NAME=VALUE…]", Min: 1, Max: -1, Short: "run a schedule now and print the id of the job",
@@ -63,7 +64,8 @@ A schedule with "after" runs for the latest success of the other job.`},
 				return fmt.Sprintf("the missed runs of %s are acknowledged; %s will show only new ones.", s.Name, paste.Command("lanjobs status"))
 			}))},
 		{Name: "rm", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "remove schedules; their jobs stay",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Run: stopSchedules("Remove", removeSchedule)},
+			Takes: command.TakesNode | command.TakesOutput | command.TakesYes, Flags: []command.Flag{submit.ReplaceFlag},
+			Run: stopSchedules(schedulesToChange, "Remove", removeSchedule)},
 	}}
 }
 
@@ -191,9 +193,9 @@ func replacedText(s *apitype.ScheduleView) string {
 }
 
 // stopSchedules returns a command that pauses or removes schedules, and names the runs that go on.
-func stopSchedules(verb string, stop command.Change[apitype.ScheduleView]) command.RunFunc {
+func stopSchedules(kind command.Kind[apitype.ScheduleView], verb string, stop command.Change[apitype.ScheduleView]) command.RunFunc {
 	return func(ctx context.Context, c *command.Call) error {
-		all, err := schedules.ChangeAll(ctx, c, verb, stop)
+		all, err := kind.ChangeAll(ctx, c, verb, stop)
 		if err != nil {
 			return err
 		}
@@ -223,7 +225,7 @@ func pausedText(s *apitype.ScheduleView) string {
 }
 
 func removeSchedule(ctx context.Context, c *command.Call, s *apitype.ScheduleView) (*apitype.ScheduleView, string, error) {
-	s, text, err := schedules.Remove(apitype.DeleteSchedule, "%s is removed; its jobs stay")(ctx, c, s)
+	s, text, err := schedules.Remove(apitype.DeleteSchedule.Where(submit.Consent(s.ColleaguesSchedule)), "%s is removed; its jobs stay")(ctx, c, s)
 	if err == nil && s.Machine != "" && !c.Reach.UsesLogin() {
 		err = permit.Revoke(c.Reach.DataDir(), s.Name)
 	}

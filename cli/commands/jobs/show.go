@@ -59,7 +59,6 @@ func runShow(ctx context.Context, c *command.Call) error {
 		if err != nil {
 			return c.Usage("%v", err)
 		}
-		checkName(ctx, c, ref.Job)
 		return showFile(ctx, c, apitype.GetJobSpec.At(ref.Job))
 	}
 	details := &taskDetails{call: c, asker: live.Asker{Call: c}}

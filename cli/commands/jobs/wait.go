@@ -97,7 +97,6 @@ func findAtLeader(ctx context.Context, c *command.Call, ref string) (awaited, er
 	if err != nil {
 		return awaited{}, err
 	}
-	warnOfClash(c, j)
 	if j.State.Final() && ref != string(j.ID) {
 		c.Report.Note("lanjobs: %s %s had already ended%s.", j.Name, j.ID, screen.Optional(" at %s", c.Screen.Stamp(j.Ended)))
 	}

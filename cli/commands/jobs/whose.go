@@ -2,42 +2,26 @@ package jobs
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/commands/submit"
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 )
 
-// This file says whose job a command has found. A name clashes if it means a colleague's job, and the caller has one of that name too.
-
-func clashes(j *apitype.JobView) bool { return j.CallersJob != "" }
-
-func warnOfClash(c *command.Call, j *apitype.JobView) {
-	if clashes(j) {
-		c.Report.WarnOnce(fmt.Sprintf("lanjobs: warning: the newest job called %s is %s of %s. For your own, write %s instead of the name.",
-			j.Name, j.ID, screen.OneLine(j.Owner()), j.CallersJob))
+// jobsToChange is Jobs for the commands that change a job. They send its id, so that the job which they have checked is the one that they change.
+// The node then cannot see that a name was typed, and they refuse in its place.
+var jobsToChange = Jobs.Checking(func(_ *command.Call, j *apitype.JobView) error {
+	if j.ColleaguesJob {
+		return apitype.ColleaguesJob(j.Name, j.ID, j.Owner(), "")
 	}
-}
+	return nil
+})
 
-// checkName warns of a clash for a command that does not fetch its job. The command's own request reports any error.
-func checkName(ctx context.Context, c *command.Call, ref string) {
-	j, err := c.API.Try(ctx, apitype.GetJob.At(ref))
-	if err == nil {
-		warnOfClash(c, j)
-	}
-}
-
-// confirmClash asks briefly before a command acts on a job whose name clashes. verb begins the question.
-func confirmClash(ctx context.Context, c *command.Call, j *apitype.JobView, verb, otherwise string) error {
-	if !clashes(j) {
-		return nil
-	}
-	return c.ConfirmBriefly(ctx, fmt.Sprintf("%s %s %s of %s?", verb, j.Name, j.ID, screen.OneLine(j.Owner())), otherwise)
-}
+// schedulesToChange is schedules for the commands that edit or remove one. They refuse before they open an editor or remove anything.
+var schedulesToChange = schedules.Checking(submit.CheckOwner)
 
 // addOwners adds the column BY before the notes, if a person reads a table with the jobs of several people.
 func addOwners(c *command.Call, t *screen.Table, jobs []apitype.JobView) {

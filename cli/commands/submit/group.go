@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"lanjobs/cli/client"
-	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -34,7 +33,7 @@ func (s *Submitter) submitInGroups(ctx context.Context, specs []*task.Spec, file
 		if err != nil {
 			return err
 		}
-		answers, err := submitGroup(ctx, s.Call, body, lines)
+		answers, err := s.submitGroup(ctx, body, lines)
 		if err != nil {
 			return err
 		}
@@ -73,11 +72,11 @@ func encodeGroup(specs []*task.Spec) (body []byte, lines int, err error) {
 }
 
 // submitGroup sends a request with several jobs and returns one answer for each.
-func submitGroup(ctx context.Context, c *command.Call, body []byte, lines int) ([]apitype.SubmitAnswer, error) {
+func (s *Submitter) submitGroup(ctx context.Context, body []byte, lines int) ([]apitype.SubmitAnswer, error) {
 	// The answer comes after all jobs are committed, which may exceed the usual timeout on slow disks.
 	limit := client.TryTimeout + time.Duration(lines)*20*time.Millisecond
-	post := apitype.SubmitJobs.With(apitype.Typed{Type: transport.ContentTypeSpecs + transport.FromSource, Text: body})
-	answers, err := c.API.WriteLines(ctx, post, lines, client.Limit(limit))
+	post := apitype.SubmitJobs.Where(Consent(s.takesOver)).With(apitype.Typed{Type: transport.ContentTypeSpecs + transport.FromSource, Text: body})
+	answers, err := s.Call.API.WriteLines(ctx, post, lines, client.Limit(limit))
 	if i := slices.Index(answers, apitype.SubmitAnswer{}); i >= 0 {
 		return answers[:i], fmt.Errorf("%w (the response contains neither a job nor an error)", client.ErrBroken)
 	}

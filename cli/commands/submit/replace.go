@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -21,8 +22,8 @@ import (
 )
 
 // confirmReplace prints which schedules the submitted files replace. It asks for confirmation if a new file runs different
-// commands, because two jobs may have the same name by accident. It also asks if a value from --set is lost, if a line moves its
-// schedule, or if the schedule is a colleague's.
+// commands, because two jobs may have the same name by accident. It also asks if a value from --set is lost, or if a line moves its
+// schedule.
 func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) error {
 	c := s.Call
 	for _, spec := range specs {
@@ -39,12 +40,7 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 		if r.text == "" {
 			continue
 		}
-		say := c.Report.Note
-		if isColleague(ctx, c, r.owner) {
-			say = c.Report.Warn
-			r.question = strings.TrimSpace(r.question + " The schedule belongs to " + screen.OneLine(r.owner) + ".")
-		}
-		say("lanjobs: this replaces %s.", r.text)
+		c.Report.Note("lanjobs: this replaces %s.", r.text)
 		if r.move != "" {
 			c.Report.Warn("lanjobs: this moves %s %s.%s", spec.Name, r.move, screen.Optional(" %s", changeTimes(c, spec, r).String()))
 			r.question = strings.TrimSpace(r.question + " Its runs will work on the files of the new place.")
@@ -56,10 +52,28 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 	return nil
 }
 
-// isColleague reports whether a name of the audit log is known to be that of another person than the caller.
-func isColleague(ctx context.Context, c *command.Call, by string) bool {
-	caller, err := c.API.Read(ctx, apitype.WhoAmI)
-	return err == nil && task.PersonOf(by).IsColleagueOf(task.PersonOf(caller.By))
+// ReplaceFlag is the flag of all commands that change or remove a schedule.
+var ReplaceFlag = command.Flag{Name: "replace", Value: false, Usage: "change the schedule even if it belongs to another account"}
+
+// CheckOwner returns an error if a command may not change a schedule.
+func CheckOwner(c *command.Call, s *apitype.ScheduleView) error {
+	return checkOwner(s, c.Flags.Bool(ReplaceFlag.Name))
+}
+
+func checkOwner(s *apitype.ScheduleView, mayReplace bool) error {
+	if s.ColleaguesSchedule && !mayReplace {
+		return apitype.ColleaguesSchedule(s.Name, s.By)
+	}
+	return nil
+}
+
+// Consent returns the query of a request that changes a schedule. It is empty unless the node asks for it, because a node of 0.13.0 would
+// refuse the parameter.
+func Consent(isColleagues bool) url.Values {
+	if !isColleagues {
+		return url.Values{}
+	}
+	return url.Values{"replace": {"1"}}
 }
 
 // changeTimes is for a person who has typed a line in another place, only to change the times of its schedule. They can still say no.
@@ -75,7 +89,6 @@ func changeTimes(c *command.Call, spec *task.Spec, r replacement) report.Step {
 type replacement struct {
 	text       string // empty if there is no such schedule, or no change
 	question   string // a reason to ask first, if there is one
-	owner      string // who has submitted the schedule
 	move       string // see moveOf
 	isSame     bool   // the schedule exists, and stays as it is
 	keepsFiles bool   // the schedule exists, and has the same input files
@@ -94,7 +107,8 @@ func (r replacement) confirm(ctx context.Context, c *command.Call) error {
 	return nil
 }
 
-// findReplaced describes what a spec replaces. It also gives spec the values that the schedule keeps (see loader.Loader.KeepSetValues).
+// findReplaced describes what a spec replaces. It also gives spec the values that the schedule keeps (see loader.Loader.KeepSetValues), and
+// sets s.takesOver.
 func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replacement, err error) {
 	if spec.Schedule == nil {
 		return r, nil
@@ -107,6 +121,7 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 	if exit.Code(err) == exit.NotFound {
 		return r, checkHasLine(spec)
 	}
+	s.takesOver = s.takesOver || err == nil && s.Replace && view.ColleaguesSchedule
 	var reverted []string
 	if err == nil && origin.Of(spec).Line == "" { // a line has all its values
 		reverted, err = s.Loader.KeepSetValues(ctx, old, spec)
@@ -115,9 +130,11 @@ func (s *Submitter) findReplaced(ctx context.Context, spec *task.Spec) (r replac
 	if err != nil || len(changes) == 0 {
 		return replacement{isSame: err == nil, keepsFiles: true}, err
 	}
+	if err := checkOwner(view, s.Replace); err != nil {
+		return r, err
+	}
 	r.otherTimes = slices.ContainsFunc(changes, func(key string) bool { return strings.HasPrefix(key, "schedule.") })
 	r.keepsFiles = slices.EqualFunc(old.AllFiles(), spec.AllFiles(), sameFile)
-	r.owner = view.By
 	r.move = moveOf(old, spec)
 	r.text = "the schedule " + spec.Name + screen.Optional(" of %s", view.By) + "; it changes " + strings.Join(changes, ", ")
 	if len(view.Runs) > 0 && view.Runs[0].State == task.JobPending && spec.Schedule.Overlap != task.OverlapAllow {

@@ -76,6 +76,19 @@ func (s *Submitter) reportSchedule(r *apitype.SubmitReply) {
 	}
 }
 
+// sayWhereResultsStay tells the author of a schedule that its results do not arrive by themselves.
+func sayWhereResultsStay(c *command.Call, r *apitype.SubmitReply, specs []*task.Spec) {
+	i := slices.IndexFunc(specs, func(spec *task.Spec) bool { return spec.Schedule != nil && spec.Name == r.Schedule })
+	if i < 0 || !specs[i].HasResults() {
+		return
+	}
+	span := duration.Format(specs[i].Retain)
+	if specs[i].KeepsResults {
+		span += ", and those of the newest success until there is another"
+	}
+	c.Report.Note("lanjobs: note: the results of a run stay in the cluster for %s. To fetch them: %s", span, paste.Command("lanjobs get %s", r.Schedule))
+}
+
 // Note returns a notice if a submitted job already existed or cannot start yet, and "" otherwise.
 func Note(r *apitype.SubmitReply) string {
 	switch {

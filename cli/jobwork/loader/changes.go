@@ -29,6 +29,10 @@ func ChangedKeys(old, now *task.Spec) []string {
 func keysOf(spec *task.Spec) map[string]string {
 	plain := *spec.WithoutDates() // a file that was only touched has not changed
 	plain.Source, plain.Home = "", task.Home{}
+	if plain.KeepsResults { // the job file has no retain
+		plain.Retain = 0
+		plain.KeepsResults = false
+	}
 	plain.Stages = task.Map(plain.Stages, func(st task.StageSpec) task.StageSpec {
 		st.Headings = nil      // an earlier version has not stored them
 		st.WorkdirMounts = nil // no key sets them

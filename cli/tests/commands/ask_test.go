@@ -83,18 +83,6 @@ var lateQuestions = map[string]func(t *testing.T) (b *fakeMachine, line string, 
 		b := repeatingMachine(t, apitype.RetryPreview{Notes: []string{repeatsAlign}})
 		return b, "retry v", func() bool { return b.retryBody() != "" }
 	},
-	"cancel of a colleague's job": func(t *testing.T) (*fakeMachine, string, func() bool) {
-		b, theirs := clashingMachine(t, task.JobRunning)
-		return b, "cancel python3", func() bool { return theirs.State == task.JobCancelled }
-	},
-	"retry of a colleague's job": func(t *testing.T) (*fakeMachine, string, func() bool) {
-		b, theirs := clashingMachine(t, task.JobFailed)
-		return b, "retry python3", func() bool { return theirs.State == task.JobRunning }
-	},
-	"a colleague's schedule": func(t *testing.T) (*fakeMachine, string, func() bool) {
-		b := machineWithScheduleOf(t, colleague)
-		return b, "submit night.yaml --set priority=70", func() bool { return b.api.specs["night"].Priority == 70 }
-	},
 	"colons": func(t *testing.T) (*fakeMachine, string, func() bool) {
 		b := newFakeMachine(t)
 		return b, "run --detach -- awk -F ::: 1 file", func() bool { return len(b.api.jobs) == 1 }

@@ -85,13 +85,12 @@ func TestCancelWaitNamesSurvivorsAndNoOtherWarning(t *testing.T) {
 	}
 }
 
-func TestCancelOfANameNamesTheOwnerAndTheOtherJobs(t *testing.T) {
+func TestCancelOfANameNamesTheOtherJobs(t *testing.T) {
 	b := newFakeMachine(t)
 	j := b.api.add(task.Spec{Name: "fit"})
-	j.view.By = colleague
-	j.view.AfterCancel = &apitype.AfterCancel{ColleaguesJob: true, OwnNamesakes: []task.JobID{"j000007", "j000005"}, OtherNamesakes: 1}
+	j.view.AfterCancel = &apitype.AfterCancel{OwnNamesakes: []task.JobID{"j000007", "j000005"}}
 	b.expect(exit.Done, "cancel", "fit")
-	for _, want := range []string{"ben@pc", "2 other jobs", "lanjobs cancel --yes j000007 j000005", "1 job called fit of other people"} {
+	for _, want := range []string{"2 other jobs", "lanjobs cancel --yes j000007 j000005"} {
 		b.wants("stderr", b.err.String(), want)
 	}
 	if b.expect(exit.Done, "cancel", "j000001"); strings.Contains(b.err.String(), "j000007") {
@@ -126,18 +125,6 @@ func TestGetWaitsForTheFilesOfCancelledTasksButNotForEver(t *testing.T) {
 				t.Errorf("it has waited %s, want %s", waited, want)
 			}
 		})
-	}
-}
-
-func TestRootIsToldWhoseJobItCancels(t *testing.T) {
-	for sudoUser, isTold := range map[string]bool{"": true, "anna": true, "ben": false} {
-		b := newFakeMachine(t)
-		b.root = true
-		b.env["SUDO_USER"] = sudoUser
-		b.api.add(task.Spec{Name: "fit"}).view.By = colleague
-		if b.expect(exit.Done, "cancel", "fit"); strings.Contains(b.err.String(), "ben@pc") != isTold {
-			t.Errorf("sudo by %q: %q", sudoUser, b.err)
-		}
 	}
 }
 

@@ -17,16 +17,13 @@ const colleague = "ben@pc (c1f3)"
 func clashingMachine(t *testing.T, state task.JobState) (*fakeMachine, *apitype.JobView) {
 	b := newFakeMachine(t)
 	spec := task.Spec{Name: "python3", Stages: []task.StageSpec{{Name: "main", Shards: 1}}}
-	mine := &b.api.add(spec).view
-	mine.By = "anna@mini-1"
+	b.api.add(spec).view.By = "anna@mini-1"
 	theirs := &b.api.add(spec).view
 	theirs.By = colleague
 	theirs.State = state
 	b.api.on(apitype.GetJob, b.api.findJob, func(j *fakeJob, r *http.Request) apitype.JobView {
 		v := j.view
-		if r.PathValue("ref") == spec.Name {
-			v.CallersJob = mine.ID
-		}
+		v.ColleaguesJob = r.PathValue("ref") == spec.Name
 		return v
 	})
 	return b, theirs
@@ -38,49 +35,25 @@ func machineWithScheduleOf(t *testing.T, owner string) *fakeMachine {
 	b.write("night.yaml", nightFile)
 	b.expect(exit.Done, "submit", "night.yaml", "--set", "env.PASSWORD=kept")
 	b.api.schedules[0].By = owner
+	b.api.schedules[0].ColleaguesSchedule = owner == colleague
 	return b
 }
 
-func TestEveryCommandWarnsOfAColleaguesJobAndAsksAtMostOnce(t *testing.T) {
-	for line, questions := range map[string]int{
-		"show python3":                    0,
-		"show python3 --file":             0,
-		"logs python3":                    0,
-		"events --job python3":            0,
-		"events --who-had python3/main/0": 0,
-		"pause python3":                   0,
-		"resume python3":                  0,
-		"priority python3 70":             0,
-		"wait python3":                    0,
-		"get -n python3":                  0,
-		"cancel -q python3":               0,
-		"get python3":                     0,
-		"get python3 --yes":               0,
-		"get python3 --checkpoint":        0,
-		"get python3 --checkpoint --yes":  0,
-		"cancel python3":                  1,
-		"cancel python3 j000001":          1,
-		"retry python3":                   1,
-		"retry python3 --all":             1,
-		"rm python3":                      1,
-	} {
+func TestNoCommandChangesAColleaguesJobByItsName(t *testing.T) {
+	for _, line := range []string{"pause python3", "resume python3", "priority python3 70", "cancel python3", "cancel --yes j000001 python3",
+		"cancel python3/main/0", "retry python3", "retry python3 --all --yes", "rm --yes python3"} {
 		b, theirs := clashingMachine(t, task.JobFailed)
-		theirs.HasResults = true
-		b.api.Reply(apitype.ListCheckpoints, func(*http.Request) apitype.List[apitype.CheckpointView] {
-			return apitype.List[apitype.CheckpointView]{Items: []apitype.CheckpointView{{Stage: "main"}}}
-		})
-		b.w.Input.TTY = true
-		b.w.Input.ErrTerminal = true
-		b.w.Input.Stdin = strings.NewReader("y\ny\n")
-		b.run(strings.Fields(line)...)
-		warning, _, _ := strings.Cut(b.err.String(), "\n")
-		for _, fact := range []string{"j000001", "j000002", colleague} {
-			b.wants(line, warning, fact)
-		}
-		if got := strings.Count(b.err.String(), "[y/N]"); got != questions {
-			t.Errorf("%s asks %d questions, want %d:\n%s", line, got, questions, b.err)
+		b.expect(exit.Conflict, strings.Fields(line)...)
+		b.wants(line, b.err.String(), "j000002, which belongs to "+colleague)
+		if theirs.State != task.JobFailed {
+			t.Errorf("%s has left the job %s, want failed", line, theirs.State)
 		}
 	}
+	b, _ := clashingMachine(t, task.JobRunning)
+	b.run("exec", "python3", "--", "true")
+	b.wants("exec", b.err.String(), "belongs to "+colleague)
+	b.expect(exit.Done, "show", "python3")
+	b.expect(exit.Done, "cancel", "j000002")
 }
 
 func TestOnlyATerminalGetsAColumnForSeveralOwners(t *testing.T) {
@@ -120,11 +93,15 @@ func TestShowTellsATerminalWhoCancelled(t *testing.T) {
 	}
 }
 
-func TestAScriptReplacesAColleaguesScheduleWithItsPassword(t *testing.T) {
+func TestAColleaguesScheduleNeedsReplaceAndKeepsItsPassword(t *testing.T) {
 	b := machineWithScheduleOf(t, colleague)
 	b.openTerminal("person")
-	b.expect(exit.Done, "submit", "-q", "night.yaml", "--set", "priority=70")
-	b.wants("stderr", b.err.String(), "ben@pc")
+	for _, line := range []string{"submit night.yaml --yes --set priority=70", "schedule edit night --set priority=70", "schedule rm night"} {
+		b.expect(exit.Conflict, strings.Fields(line)...)
+		b.wants(line, b.err.String(), "belongs to "+colleague)
+		b.wants(line, b.err.String(), "--replace")
+	}
+	b.expect(exit.Done, "submit", "-q", "--replace", "night.yaml", "--set", "priority=70")
 	if env := b.api.specs["night"].Stages[0].Env; !slices.Contains(env, task.KV{Name: "PASSWORD", Value: "kept"}) {
 		t.Errorf("the schedule has %v", env)
 	}
@@ -141,5 +118,14 @@ func TestAnUnchangedOrOwnScheduleBringsNoQuestion(t *testing.T) {
 		b.w.Input.ErrTerminal = true
 		b.w.Input.Stdin = strings.NewReader("n\n")
 		b.expect(exit.Done, strings.Fields(line)...)
+	}
+}
+
+func TestSubmitSaysWhereTheResultsOfAScheduleStay(t *testing.T) {
+	for key, want := range map[string]string{"": "for 30d, and those of the newest success", "retain: 2h": "for 2h. To fetch them: lanjobs get meter"} {
+		b := newFakeMachine(t)
+		b.write("meter.yaml", "name: meter\nschedule: {every: 24h}\nresults: [out]\nrun: date > out\n"+key)
+		b.expect(exit.Done, "submit", "meter.yaml")
+		b.wants("stderr", b.err.String(), want)
 	}
 }

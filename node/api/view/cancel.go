@@ -11,8 +11,7 @@ import (
 // CancelledShards says what has become of the shards that a cancel names.
 func (v *View) CancelledShards(j *fsm.Job, c *fsm.CancelShards, caller task.Person) *apitype.CancelledShards {
 	i := j.Spec.Stage(c.Stage)
-	owner, _ := v.ownerAndSchedule(j)
-	out := &apitype.CancelledShards{Job: j.ID, Name: j.Spec.Name, Stage: c.Stage, ColleaguesJob: owner.IsColleagueOf(caller)}
+	out := &apitype.CancelledShards{Job: j.ID, Name: j.Spec.Name, Stage: c.Stage, ColleaguesJob: ownerOf(j).IsColleagueOf(caller)}
 	out.MostSuccesses, out.NeededSuccesses = j.BestOutcome(i)
 	for _, k := range c.Numbers(j) {
 		sh := j.Shard(i, k)
@@ -57,17 +56,15 @@ func addNumber(ranges []task.Range, k int) []task.Range {
 
 // AfterCancel returns what a caller who has cancelled a job may not know, or nil.
 func (v *View) AfterCancel(j *fsm.Job, caller task.Person) *apitype.AfterCancel {
-	owner, _ := v.ownerAndSchedule(j)
-	out := &apitype.AfterCancel{ColleaguesJob: owner.IsColleagueOf(caller), KeepsFiles: v.keepsFiles(j)}
+	out := &apitype.AfterCancel{ColleaguesJob: ownerOf(j).IsColleagueOf(caller), KeepsFiles: v.keepsFiles(j)}
 	for other := range v.Jobs.NewestFirst {
 		goesOn := !other.State.Final() && !other.Cancelling
 		endsWithIt := other.ID == j.Spec.Parent.Job
 		if other.Spec.Name != j.Spec.Name || !goesOn || endsWithIt {
 			continue
 		}
-		itsOwner, itsSchedule := v.ownerAndSchedule(other)
-		out.Schedule = cmp.Or(out.Schedule, itsSchedule)
-		if itsOwner.IsColleagueOf(caller) {
+		out.Schedule = cmp.Or(out.Schedule, v.scheduleOf(other))
+		if other.Person().IsColleagueOf(caller) {
 			out.OtherNamesakes++
 		} else {
 			out.OwnNamesakes = append(out.OwnNamesakes, other.ID)

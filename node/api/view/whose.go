@@ -3,36 +3,49 @@ package view
 import (
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/names"
 )
 
-// CallersJob returns the job that a caller may have meant, if ref is a name and has found a colleague's job. Otherwise it returns "".
-// The runs of one schedule are the same work, whoever has triggered them.
-func (v *View) CallersJob(found *fsm.Job, ref string, caller task.Person) task.JobID {
-	owner, schedule := v.ownerAndSchedule(found)
-	if names.Normal(ref) != found.Spec.Name || !owner.IsColleagueOf(caller) {
-		return ""
+// ownerOf returns whose job it is. The runs of a schedule are the same work, whoever has triggered them, so they belong to everybody.
+func ownerOf(j *fsm.Job) task.Person {
+	if j.IsScheduled() {
+		return task.Anybody
 	}
-	for j := range v.Jobs.NewestFirst {
-		if j.Spec.Name != found.Spec.Name || j.Spec.IsExec() != found.Spec.IsExec() {
-			continue
-		}
-		itsOwner, itsSchedule := v.ownerAndSchedule(j)
-		isSameSchedule := schedule != "" && itsSchedule == schedule
-		if itsOwner == caller && !isSameSchedule {
-			return j.ID
-		}
-	}
-	return ""
+	return j.Person()
 }
 
-// ownerAndSchedule returns for whom a job works, and in which schedule. For a child, only its launcher knows that.
-func (v *View) ownerAndSchedule(j *fsm.Job) (task.Person, string) {
-	if launcher := j.Spec.Parent.Job; launcher != "" {
-		j = v.Jobs.Get(launcher)
+// NamesColleaguesJob reports whether ref has found a job by its name, and the job is not the caller's.
+func NamesColleaguesJob(found *fsm.Job, ref string, caller task.Person) bool {
+	isName := ref != string(found.ID) && names.Normal(ref) == found.Spec.Name
+	return isName && ownerOf(found).IsColleagueOf(caller)
+}
+
+// CheckChange returns an error if a caller wants to change a colleague's job, and has not given its id.
+func CheckChange(found *fsm.Job, ref string, caller task.Person) error {
+	if !NamesColleaguesJob(found, ref, caller) {
+		return nil
 	}
-	if j == nil {
-		return task.Anybody, ""
+	return apitype.ColleaguesJob(found.Spec.Name, found.ID, found.By, "")
+}
+
+// CheckRead returns an error if a name has found a colleague's job, and the caller has a job of that name too.
+func CheckRead(s *fsm.State, found *fsm.Job, ref string, caller task.Person) error {
+	if !NamesColleaguesJob(found, ref, caller) {
+		return nil
 	}
-	return task.PersonOf(j.By), j.Schedule
+	for j := range s.Jobs.NewestFirst {
+		if j.Person() == caller && j.Spec.Name == found.Spec.Name && j.Spec.IsExec() == found.Spec.IsExec() {
+			return apitype.ColleaguesJob(found.Spec.Name, found.ID, found.By, j.ID)
+		}
+	}
+	return nil
+}
+
+// scheduleOf returns the name of the schedule that has started a job, or its launcher.
+func (v *View) scheduleOf(j *fsm.Job) string {
+	if launcher := v.Jobs.Get(j.Spec.Parent.Job); launcher != nil {
+		return launcher.Schedule
+	}
+	return j.Schedule
 }

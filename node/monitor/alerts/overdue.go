@@ -35,7 +35,8 @@ func scheduleOverdue(l *scan) {
 		st := l.health[sc.Name]
 		switch {
 		case sc.LacksRoom():
-			l.report(aboutSchedule(sc), "runs of "+sc.Name+" are skipped: "+sc.SkipReason, "Its runs: lanjobs schedule show "+sc.Name)
+			hint := cmp.Or(l.State.UnfetchedHint(), "Its runs: lanjobs schedule show "+sc.Name)
+			l.report(aboutSchedule(sc), "runs of "+sc.Name+" are skipped: "+sc.SkipReason, hint)
 		case st.isOverdue:
 			first := st.firstStarted()
 			sinceSubmitted := task.Millis(l.wall.UnixMilli() - first.Submitted)

@@ -46,7 +46,8 @@ func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, 
 	spec.IdempotencyKey = key
 	spec.Source = ""
 	spec.Schedule = nil
-	spec.Notify = "" // a notification about this job's end could start the job again, endlessly
+	spec.KeepsResults = false // nobody waits for them, so the jobs would pile up
+	spec.Notify = ""          // a notification about this job's end could start the job again, endlessly
 	text, err := json.Marshal(spec)
 	if err != nil {
 		return err

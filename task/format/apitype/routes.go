@@ -63,6 +63,7 @@ var (
 	DownloadResults  = route[None, Bytes]("GET /v1/jobs/{ref}/results.tar")
 	DownloadResult   = route[None, Bytes]("GET /v1/jobs/{ref}/results/{stage}/{n}/{name...}")
 	MarkFetched      = route[None, JobView]("POST /v1/jobs/{ref}/results/fetched")
+	MarkDownloaded   = route[DownloadedBody, JobView]("POST /v1/jobs/{ref}/results/downloaded")
 	MarkDelivered    = route[DeliveredBody, JobView]("POST /v1/jobs/{ref}/results/delivered")
 	FindMissingFiles = route[FilesBody, MissingView]("POST /v1/files/missing")
 	UploadFile       = route[*Raw, None]("PUT /v1/files/{sum}")

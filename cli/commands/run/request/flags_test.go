@@ -66,6 +66,7 @@ var flagMeanings = []struct {
 	{"--name nightly", "-- x", func(r *Request) { r.Name = "nightly" }},
 	{"--schedule 5m", "-- x", func(r *Request) { r.Schedule = &Schedule{Keys: map[string]string{"schedule.every": "5m"}} }},
 	{"--schedule @daily", "-- x", func(r *Request) { r.Schedule = &Schedule{Keys: map[string]string{"schedule.cron": "@daily"}} }},
+	{"--replace", "--schedule 5m -- x", func(r *Request) { r.Replace = true }},
 	{"--detach", "-- x", func(r *Request) { r.Detach = true }},
 	{"--attach", "-- x", func(r *Request) { r.Attach = command.AsProgram }},
 	{"--attach", "--stdin -- x", func(r *Request) { r.Attach = command.AsProgram }},

@@ -94,7 +94,7 @@ func (r *Request) Args() []string {
 }
 
 // transientFlags affect only the invocation that creates a schedule, and are not stored.
-var transientFlags = []string{"detach", "dry-run", "header", "data-dir", "cluster", "color", "quiet", "verbose", "yes"}
+var transientFlags = []string{"detach", "replace", "dry-run", "header", "data-dir", "cluster", "color", "quiet", "verbose", "yes"}
 
 // persistentFlags returns flags without the transientFlags.
 func persistentFlags(flags []task.KV) []task.KV {

@@ -18,7 +18,9 @@ type Schedule struct {
 }
 
 // isScheduleFlag reports whether a flag, when given with --schedule, describes the schedule and not the job.
-func isScheduleFlag(flag string) bool { return flag == "schedule" || flag == "name" }
+func isScheduleFlag(flag string) bool {
+	return flag == "schedule" || flag == "name" || flag == "replace"
+}
 
 // timeKeys are the keys of a job file that say when it runs.
 var timeKeys = []string{"schedule", "schedule.cron", "schedule.every", "schedule.at", "schedule.after"}
