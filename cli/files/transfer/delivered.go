@@ -72,27 +72,23 @@ func (r *Results) prepareFolderMark(v apitype.ResultView, into string) (mark fun
 }
 
 // confirmDeliveries saves the receipts, fsyncs the folders of the queued files, and tells the cluster that it may evict its copies. It
-// tells nothing for files of r.Aside, or if the fsync fails. A failed request is queued again, unless the cluster has refused it, as it
+// tells nothing for files of r.Aside, with r.ForOthers, or if the fsync fails. A failed request is queued again, unless the cluster has refused it, as it
 // does for a viewer.
 func (r *Results) confirmDeliveries(ctx context.Context) {
 	r.History.save()
 	for folder, all := range r.unconfirmed.drain() {
-		if r.fsyncFolders(folder, all) != nil || r.Aside != "" {
+		if r.fsyncFolders(folder, all) != nil || r.Aside != "" || r.ForOthers {
 			continue
 		}
 		unreported := slices.DeleteFunc(all, func(v apitype.ResultView) bool { return v.DeliveredTo != "" })
 		for batch := range slices.Chunk(unreported, task.MaxDelivered) {
-			body := apitype.DeliveredBody{To: folderWithHost(folder), Results: task.Map(batch, resultRef)}
+			body := apitype.DeliveredBody{To: folderWithHost(folder), Results: task.Map(batch, apitype.ResultView.Ref)}
 			_, err := r.Call.API.Try(ctx, apitype.MarkDelivered.At(r.Job).With(body))
 			if err != nil && !isRefusal(err) {
 				r.unconfirmed.add(folder, batch...)
 			}
 		}
 	}
-}
-
-func resultRef(v apitype.ResultView) task.ResultRef {
-	return task.ResultRef{Stage: v.Stage, Shard: v.Shard, Name: v.Name, Sum: v.Sum}
 }
 
 // isRefusal reports whether the node has rejected a request, so that a retry would not help.

@@ -4,7 +4,9 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
@@ -127,5 +129,24 @@ func TestSubmitSaysWhereTheResultsOfAScheduleStay(t *testing.T) {
 		b.write("meter.yaml", "name: meter\nschedule: {every: 24h}\nresults: [out]\nrun: date > out\n"+key)
 		b.expect(exit.Done, "submit", "meter.yaml")
 		b.wants("stderr", b.err.String(), want)
+	}
+}
+
+func TestGetByNameLeavesAColleaguesResultsInTheCluster(t *testing.T) {
+	for ref, wantsMark := range map[string]bool{"python3": false, "j000002": true} {
+		b, theirs := clashingMachine(t, task.JobSucceeded)
+		theirs.HasResults = true
+		theirs.Ended = new(time.Now())
+		b.api.ReplyJSON(apitype.ListResults, `{"items": [{"stage": "main", "name": "model", "sha256": "`+string(task.EmptySum)+`"}]}`)
+		var isMarked atomic.Bool
+		mark := func(*http.Request) apitype.JobView {
+			isMarked.Store(true)
+			return *theirs
+		}
+		b.api.Reply(apitype.MarkDelivered, mark)
+		b.api.Reply(apitype.MarkFetched, mark)
+		if b.expect(exit.Done, "get", ref); isMarked.Load() != wantsMark {
+			t.Errorf("get %s marks the results: %t, want %t", ref, isMarked.Load(), wantsMark)
+		}
 	}
 }
