@@ -126,6 +126,7 @@ func TestAnUnchangedOrOwnScheduleBringsNoQuestion(t *testing.T) {
 func TestSubmitSaysWhereTheResultsOfAScheduleStay(t *testing.T) {
 	for key, want := range map[string]string{"": "for 30d, and those of the newest success", "retain: 2h": "for 2h. To fetch them: lanjobs get meter"} {
 		b := newFakeMachine(t)
+		b.api.ReplyJSON(apitype.FindMissingFiles, `{}`)
 		b.write("meter.yaml", "name: meter\nschedule: {every: 24h}\nresults: [out]\nrun: date > out\n"+key)
 		b.expect(exit.Done, "submit", "meter.yaml")
 		b.wants("stderr", b.err.String(), want)
