@@ -79,7 +79,8 @@ func TestTheLedgerIsPure(t *testing.T) {
 // Apply depends on the rules in package task, so those must be deterministic too.
 func TestPackageTaskIsPure(t *testing.T) {
 	allowed := map[string]string{"time": "lengths for others, and the Clock interface; the ledger uses lengths in messages alone", "encoding/hex": "long shard keys end in a hash",
-		"encoding/base32": "the id of a job that follows another", "hash/crc32": "tells two lists of cards apart", "path": "the target of a link; it is the same on all systems"}
+		"encoding/base32": "the id of a job that follows another", "hash/crc32": "tells two lists of cards apart", "path": "the target of a link; it is the same on all systems",
+		"io/fs": "the type of a umask"}
 	maps.Copy(allowed, allowedImports)
 	fset := token.NewFileSet()
 	for _, f := range parse(t, fset, "../task") {

@@ -210,6 +210,6 @@ func (h *jobHandlers) listDead(_ context.Context, q *request) (*apitype.List[api
 		if inTurns {
 			jobs = slices.Values(folds.FewOfEach(slices.Collect(f.apply(jobs)), limit))
 		}
-		return &apitype.List[apitype.DeadGroup]{Kind: "DeadList", Index: v.Index, Items: view.DeadGroups(v.State, f.apply(jobs), limit)}, nil
+		return &apitype.List[apitype.DeadGroup]{Kind: "DeadList", Index: v.Index, Items: v.DeadGroups(f.apply(jobs), limit)}, nil
 	})
 }

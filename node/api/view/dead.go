@@ -19,11 +19,14 @@ const maxDeadScanned = 2_000_000
 const maxDeadItems = 10
 
 // DeadGroups groups the failed shards of jobs by stage and by how their last attempt ended. It returns at most limit groups.
-func DeadGroups(state *fsm.State, jobs iter.Seq[*fsm.Job], limit int) []apitype.DeadGroup {
+func (v *View) DeadGroups(jobs iter.Seq[*fsm.Job], limit int) []apitype.DeadGroup {
 	out, scanned := []apitype.DeadGroup{}, 0
 	for j := range jobs {
 		for i := range j.Stages {
-			out = append(out, deadGroups(state, j, i, &scanned)...)
+			for _, group := range deadGroups(v.State, j, i, &scanned) {
+				group.Tail = v.ShownTail(j, group.Tail)
+				out = append(out, group)
+			}
 		}
 		if len(out) >= limit || scanned >= maxDeadScanned {
 			break

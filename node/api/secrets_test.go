@@ -1,0 +1,68 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"lanjobs/fsm"
+	"lanjobs/task"
+)
+
+func TestViewersGetOutputOnlyOfJobsWithoutSecrets(t *testing.T) {
+	for keys, hasSecrets := range map[string]bool{
+		"env: {MODE: fast}":                         false,
+		"params: {month: {default: may}}":           false,
+		"env_files: [/etc/db.env]":                  true,
+		"env: {DB_PASSWORD: hunter2}":               true,
+		"env: {DB: 'postgres://me:hunter2@nas/db'}": true,
+		"params: {api_token: {default: hunter2}}":   true,
+	} {
+		c := newCluster(t)
+		c.letIn()
+		c.printsItsName()
+		job := c.submit("name: work\nrun: x\n" + keys + "\n")
+		fence := c.grant("n3", job, 0, 0)[0]
+		c.confirm("n3", fence)
+		outputs := []task.KV{{Name: "answer", Value: "hunter2"}}
+		c.do(0, &fsm.Report{Node: "n3", Ended: []task.Report{{Job: job, Fence: fence, Outcome: task.Outcome{End: task.EndExited}, Outputs: outputs}}})
+		for _, path := range []string{"/items", "/output", "/stream", "/grep?q=x", "/shards/main/0/attempts/0/log"} {
+			for role, want := range map[string]bool{"viewer": hasSecrets, "operator": false} {
+				a := c.asClient(role, role, "GET", "/v1/jobs/work"+path, "")
+				if isRefused := a.status == 403 && strings.Contains(a.body, "has secrets"); isRefused != want {
+					t.Errorf("%s: %s as %s: got %d %s, want a refusal: %t", keys, path, role, a.status, a.body, want)
+				}
+			}
+		}
+		shown := c.asClient("viewer", "viewer", "GET", "/v1/jobs/work/shards", "").body + c.asClient("viewer", "viewer", "GET", "/v1/jobs", "").body
+		if strings.Contains(shown, "hunter2") == hasSecrets {
+			t.Errorf("%s: a viewer gets %s, want the output of the task only without secrets", keys, shown)
+		}
+	}
+}
+
+func TestViewersGetNoTailThatAnEarlierReleaseMayHaveStored(t *testing.T) {
+	c := newCluster(t)
+	c.letIn()
+	c.submit("name: new\nretry: {attempts: 1}\nenv: {PASSWORD: hunter2}\nrun: x\n")
+	var spec task.Spec
+	c.get("/v1/jobs/new/spec?format=json").ok(&spec)
+	old := spec.Lenient()
+	old.Name = "old"
+	data, err := old.CanonicalJSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	submit := fsm.NewSubmitJob(old, data, digestOf(old))
+	submit.Job = "jold"
+	c.do(0, &submit)
+	fence := c.grant("n3", submit.Job, 0, 0)[0]
+	c.confirm("n3", fence)
+	c.exit("n3", submit.Job, 0, 0, fence, task.Outcome{End: task.EndExited, ExitCode: 1, Tail: "+ login hunter2\n"})
+	for _, path := range []string{"/v1/jobs/old", "/v1/jobs/old/shards/main/0", "/v1/jobs/old/shards?attempts=1", "/v1/dead"} {
+		for role, want := range map[string]bool{"viewer": false, "operator": true} {
+			if body := c.asClient(role, role, "GET", path, "").body; strings.Contains(body, "hunter2") != want {
+				t.Errorf("%s as %s: got %s, want the tail: %t", path, role, body, want)
+			}
+		}
+	}
+}
