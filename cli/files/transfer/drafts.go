@@ -71,6 +71,13 @@ func (f *destFolder) resumeDraft(key string) {
 	_ = fileop.RenameIn(f.Root, resumableName(key), draftName(f.owner, key))
 }
 
+// dropResumable deletes the start of a large file that has arrived in another way, as through a second command.
+func (in *incoming) dropResumable() {
+	if in.Size > maxSmallSize {
+		removeTemp(in.folder.Root, resumableName(in.key()))
+	}
+}
+
 // abandonDraft leaves a draft for the next download if that saves time, and deletes it otherwise.
 func abandonDraft(root *os.Root, owner, key string) {
 	draft := draftName(owner, key)

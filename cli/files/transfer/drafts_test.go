@@ -43,3 +43,15 @@ func TestLargeDraftOfAKilledCommandIsResumed(t *testing.T) {
 		t.Errorf("got %d bytes beside %v, want %d bytes and no hidden file", len(got), h.hidden(), v.Size)
 	}
 }
+
+func TestLargeDraftOfAFileThatIsThereIsRemoved(t *testing.T) {
+	h := newHome(t)
+	begun := strings.Repeat("x", maxSmallSize+1)
+	v := apitype.ResultView{Stage: "main", Name: "video", Size: int64(len(begun + "end")), Sum: filestore.SumOfText(begun + "end")}
+	h.put(draftName("KILLED", (&incoming{ResultView: v}).key()), begun)
+	h.put("video", begun+"end")
+	h.must(h.get([]apitype.ResultView{v})[0])
+	if left := h.hidden(); len(left) > 0 {
+		t.Errorf("hidden files are left: %v", left)
+	}
+}

@@ -106,6 +106,7 @@ func (r *Results) writeGroup(ctx context.Context, list []apitype.ResultView, int
 			wanted = append(wanted, in)
 		} else if in.equalFile != nil {
 			equal = append(equal, in)
+			in.dropResumable()
 		}
 	}
 	for _, same := range byDevice(equal) { // the cluster may delete its copies next
