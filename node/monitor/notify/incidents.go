@@ -23,14 +23,10 @@ type incident struct {
 }
 
 // incidentsOf splits a message into events. An alert is known by its rule and subject, because its id can come again after a restore, and
-// the "no leader" alert begins without one. A job that notifies the channel opens an incident unless it succeeds, and the next success of
-// its name resolves that.
+// the "no leader" alert begins without one. A test and the message of a job with notify each open an incident of their own.
 func incidentsOf(n *task.Notification) []incident {
-	switch n.Kind {
-	case task.NotifyTest:
-		return []incident{{about: n.ID, n: n}}
-	case task.NotifyEnded:
-		return []incident{{about: "ended " + n.Ended.Name, isResolved: n.Ended.State == task.JobSucceeded, n: n}}
+	if n.Kind == task.NotifyTest || n.Kind == task.NotifyEnded {
+		return []incident{{about: n.ID + string(n.Ended.Job), n: n}}
 	}
 	return task.Map(n.Alerts, func(a task.Alert) incident {
 		one := *n

@@ -18,8 +18,8 @@ func TestAnIncidentIsOpenWhileItsProblemLasts(t *testing.T) {
 		a.ID, a.Since, a.Until = "a99", 2000, 3000
 		return a
 	}
-	job := func(state task.JobState) task.Notification {
-		return task.Notification{Kind: task.NotifyEnded, Ended: task.JobEnd{Job: "j1", Name: "render", State: state}}
+	job := func(id task.JobID, state task.JobState) task.Notification {
+		return task.Notification{Kind: task.NotifyEnded, Ended: task.JobEnd{Job: id, Name: "render", State: state}}
 	}
 	pagerDuty := "pagerduty:///" + strings.Repeat("0", 32)
 	for _, pasted := range []string{pagerDuty, pagerDuty + "?dedup_key=own", "opsgenie://api.opsgenie.com/key", "opsgenie://api.atlassian.com/key?alias=own"} {
@@ -44,9 +44,10 @@ func TestAnIncidentIsOpenWhileItsProblemLasts(t *testing.T) {
 			{task.Notification{Kind: task.NotifyOpened, Alerts: []task.Alert{backup, noLeader}}, 2},
 			{task.Notification{Kind: task.NotifyReminder, Alerts: []task.Alert{backup}}, 2},
 			{task.Notification{Kind: task.NotifyChanged, Alerts: []task.Alert{backup, ended(noLeader)}}, 1},
-			{job(task.JobFailed), 2},
+			{job("j1", task.JobFailed), 2},
 			{task.Notification{Kind: task.NotifyClosed, Alerts: []task.Alert{ended(backup)}}, 1},
-			{job(task.JobSucceeded), 0},
+			{job("j2", task.JobSucceeded), 2},
+			{job("j2", task.JobSucceeded), 2},
 		} {
 			expect(t, s, pasted, step.n, "")
 			if len(open) != step.want {
