@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"
 )
 
@@ -52,7 +51,7 @@ func imageNotes(st *task.StageSpec) (out []string) {
 	return out
 }
 
-// paramNotes warns about variables in scripts that no parameter sets, and about secrets.
+// paramNotes warns about variables in scripts that no parameter sets.
 func paramNotes(spec *task.Spec) (out []string) {
 	if len(spec.Params) == 0 {
 		return nil
@@ -65,11 +64,6 @@ func paramNotes(spec *task.Spec) (out []string) {
 	for _, name := range task.NamesIn(task.ParamPrefix, scripts...) {
 		if name != task.ParamPrefix && !slices.Contains(known, name) {
 			out = append(out, strings.TrimSuffix("$"+name+" is not set by any parameter; "+names.DidYouMean(known, name), "; "))
-		}
-	}
-	for _, p := range spec.Params {
-		if p.Type == task.ParamText && p.Value != "" && jobfile.LooksSecret(strings.ToUpper(p.Name)) {
-			out = append(out, "viewers can read the value of the parameter "+p.Name+". For a secret, use --set env.NAME")
 		}
 	}
 	return out
