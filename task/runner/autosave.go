@@ -30,6 +30,7 @@ func (r *Runner) newSaver(a *attempt) *autoSaver {
 	}
 	paths := rec.paths(r.cfg)
 	warn := func(ctx context.Context, obstacle task.Obstacle) {
+		obstacle.Detail = rec.maskMessage(obstacle.Detail)
 		_ = r.cfg.Backend.NoteObstacle(ctx, &a.assignment, obstacle) // it waits for a leader, and without the lease nothing is left to say
 	}
 	return &autoSaver{Saver: autosave.New(autosave.Config{

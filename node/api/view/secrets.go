@@ -63,5 +63,5 @@ func (v *View) shownParams(params []task.Param) []task.Param {
 	if v.Commands {
 		return params
 	}
-	return slices.DeleteFunc(params, origin.IsSecretParam)
+	return slices.DeleteFunc(params, origin.MayBeSecret)
 }

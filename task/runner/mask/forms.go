@@ -27,9 +27,13 @@ func formsOf(value string) (forms []string) {
 			}
 		}
 	}
+	forms = append(forms, token().FindAllString(value, -1)...)
 	slices.Sort(forms)
 	return slices.DeleteFunc(slices.Compact(forms), func(form string) bool { return len(form) < minPiece })
 }
+
+// token matches a word that is long enough to be the secret of its value, such as the end of a webhook's URL.
+var token = lazy.Regexp(`[\w-]{16,}`)
 
 // isEscaped reports whether most ways of quoting change a character. What lies between such characters stays as it is.
 func isEscaped(r rune) bool { return r == '\'' || r == '"' || r == '\\' || unicode.IsControl(r) }
@@ -52,7 +56,22 @@ func encodings(text string) []string {
 		inJSON(text, func(r rune) bool { return r >= utf8.RuneSelf }),             // Python
 		inJSON(text, func(r rune) bool { return strings.ContainsRune("<>&", r) }), // Go
 		strings.ReplaceAll(text, "/", `\/`),                                       // PHP
+		inASCII(text, `\%03o`),                                                    // set -x of bash without a UTF-8 locale
+		inASCII(text, `\x%02x`),                                                   // Python's bytes
 	)
+}
+
+// inASCII writes each byte of a text that is not ASCII in a format.
+func inASCII(text, format string) string {
+	var out strings.Builder
+	for _, b := range []byte(text) {
+		if b < utf8.RuneSelf {
+			out.WriteByte(b)
+		} else {
+			fmt.Fprintf(&out, format, b)
+		}
+	}
+	return out.String()
 }
 
 // inJSON writes some characters of a text as \uXXXX.

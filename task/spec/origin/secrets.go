@@ -14,16 +14,16 @@ import (
 // one. The same rule decides whether a variable keeps the job's output from viewers. Masking costs less, so it takes any variable that
 // is not known to be public.
 
-// HasSecrets reports whether a job has env files, or a variable or parameter that IsSecretParam accepts. An exec can read the
+// HasSecrets reports whether a job has env files, or a variable or parameter that MayBeSecret accepts. An exec can read the
 // variables of any task, so it always has.
 func HasSecrets(spec *task.Spec) bool {
 	isSecret := func(kv task.KV) bool {
-		return IsSecretParam(task.Param{Name: kv.Name, Type: task.ParamText, Value: kv.Value})
+		return MayBeSecret(task.Param{Name: kv.Name, Type: task.ParamText, Value: kv.Value})
 	}
 	inStage := func(st task.StageSpec) bool {
 		return len(st.EnvFiles) > 0 || slices.ContainsFunc(givenValues(st.Env), isSecret)
 	}
-	return spec.IsExec() || slices.ContainsFunc(spec.Params, IsSecretParam) || slices.ContainsFunc(spec.Stages, inStage)
+	return spec.IsExec() || slices.ContainsFunc(spec.Params, MayBeSecret) || slices.ContainsFunc(spec.Stages, inStage)
 }
 
 // HasMaskedValues reports whether the machines may mask something in the output of a job.
@@ -39,7 +39,7 @@ func MaskedVariables(env []task.KV) []task.KV {
 // MaskedParams returns the variables of the parameters that lanjobs does not quote.
 func MaskedParams(params []task.Param) (values []task.KV) {
 	for _, p := range params {
-		if IsSecretParam(p) {
+		if MayBeSecret(p) {
 			values = append(values, task.KV{Name: task.ParamVar(p.Name), Value: p.Value})
 		}
 	}
@@ -94,6 +94,13 @@ func SecretParts(value string) (parts []string) {
 // IsSecretParam reports whether the value of a parameter stays out of a job file that lanjobs prints.
 func IsSecretParam(p task.Param) bool { return withoutSecrets(p) != p.Value }
 
+// MayBeSecret reports whether a value stays out of alerts and away from viewers. Unlike IsSecretParam it accepts every key, such as
+// stripe_key. That may also be a sort_key, so it must not decide which work is the same.
+func MayBeSecret(p task.Param) bool {
+	isKey := p.Type == task.ParamText && p.Value != "" && keyName().MatchString(p.Name)
+	return isKey || IsSecretParam(p)
+}
+
 // PlainValues returns what the parameters say about a job's work, sorted by name. A renewed secret makes no other work, and neither does
 // it matter whether a value was given or is the default.
 func PlainValues(params []task.Param) (values []task.KV) {
@@ -138,6 +145,7 @@ var (
 	// credentialName matches further names than jobfile.LooksSecret, which also decides what a schedule keeps of an earlier --set.
 	credentialName = lazy.Regexp(`(?i)(^|_)((ACCESS|ACCOUNT|APP|AUTH|ENCRYPTION|LICEN[CS]E|MASTER|SECRET|SIGNING)_?KEY|` +
 		`[A-Z]*(TOKEN|SECRET)|AUTH|AUTHORIZATION|COOKIE|CREDENTIALS?|PWD|SIGNATURE|WEBHOOK)(_|$)`)
+	keyName = lazy.Regexp(`(?i)(^|_)KEY$`)
 	// setting matches a NAME=VALUE in the query of a URL, in a connection string, or among flags.
 	setting = lazy.Regexp(`[\w-]+=[^&;?#\s]+`)
 	// keyInQuery matches the names that mean a secret only in a URL.
