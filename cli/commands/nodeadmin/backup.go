@@ -108,8 +108,12 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	if kept.Path != "" {
 		c.Report.Note("The earlier %s is kept as %s", task.ShowFile(out), task.ShowFile(kept.Path))
 	}
+	file, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
 	head.Seeds = nil
-	if err := c.Screen.Done(savedView{*head, path, save.bytes, save.missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (save.bytes+1023)/1024); err != nil {
+	if err := c.Screen.Done(savedView{*head, path, file.Size(), save.missing}, []string{path}, "✓ the backup of cluster %q (up to Raft entry %d) is in %s (%d KiB)", head.Cluster, head.Index, out, (file.Size()+1023)/1024); err != nil {
 		return err
 	}
 	if v.Health == apitype.NoLeader {

@@ -24,7 +24,6 @@ type backupSave struct {
 	state   []byte                   // the response of GET /v1/backup
 	missing []transport.MissingFiles // what the backup does not hold so far
 	cause   error                    // why the node cannot be asked for files, if that is so
-	bytes   int64                    // the size of the backup
 }
 
 func isOfSchedule(m transport.MissingFiles) bool { return m.Schedule != "" }
@@ -38,7 +37,6 @@ func (s *backupSave) isIncomplete() bool {
 func (s *backupSave) write(ctx context.Context, path string, passphrase []byte) (replaced.Kept, error) {
 	hasFiles := s.cause == nil && s.isIncomplete()
 	kept, err := replaced.Write(path, func(to io.Writer) error {
-		to = countingWriter{to, &s.bytes}
 		if hasFiles {
 			return s.writeWithFiles(ctx, to, passphrase)
 		}
@@ -107,12 +105,12 @@ func (s *backupSave) addFiles(ctx context.Context, backup *transport.BackupWrite
 	return nil
 }
 
-// deleteOlder deletes the kept backups of this cluster and name that have files, except for the newest. A nightly backup would otherwise
-// fill its disk.
+// deleteOlder deletes the kept backups of this name that have files and that this one supersedes, except for the newest. A nightly backup
+// would otherwise fill its disk.
 func (s *backupSave) deleteOlder(path string, newest replaced.Kept) {
 	own, _, _ := transport.SplitBackup(s.state) // it was just sealed
 	folder := replaced.Folder{Dir: filepath.Dir(path), Clock: s.call.Clock}
-	_, err := folder.Expire(0, func(f replaced.File) bool {
+	deleted, err := folder.Expire(0, func(f replaced.File) bool {
 		if f.Name != filepath.Base(path) || f.Day == filepath.Base(filepath.Dir(newest.Path)) {
 			return false
 		}
@@ -122,11 +120,21 @@ func (s *backupSave) deleteOlder(path string, newest replaced.Kept) {
 		}
 		defer file.Close()
 		head, err := transport.ReadBackupHead(file)
-		return err == nil && head.HasFiles() && head.ClusterID == own.ClusterID
+		return err == nil && head.HasFiles() && supersedes(own, head)
 	})
+	if deleted.Files > 0 {
+		s.call.Report.Note("Older backups are deleted from %s: %s", task.ShowFile(folder.Path()), deleted)
+	}
 	if err != nil {
 		s.call.Report.Warn("Older backups in %s could not be deleted: %v", task.ShowFile(folder.Path()), err)
 	}
+}
+
+// supersedes reports whether a backup continues the history of another. It does not if the cluster was restored or recovered between them,
+// or if it comes from a machine that lags behind.
+func supersedes(backup, other *transport.BackupHead) bool {
+	isSameHistory := backup.ClusterID == other.ClusterID && backup.Generation == other.Generation
+	return isSameHistory && backup.Index >= other.Index
 }
 
 // explainIncomplete returns the error for a backup that lacks files of schedules.
@@ -142,16 +150,4 @@ func (s *backupSave) explainIncomplete() error {
 		detail += "\n" + missingText(s.missing)
 	}
 	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: cure + " · To save only the state, add --no-files."}
-}
-
-// countingWriter adds the bytes that it writes to a total.
-type countingWriter struct {
-	to    io.Writer
-	total *int64
-}
-
-func (w countingWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p)
-	*w.total += int64(n)
-	return n, err
 }
