@@ -17,5 +17,7 @@ func (h *jobHandlers) remove(ctx context.Context, q *request) (*apitype.JobView,
 	if removed != "" {
 		return &apitype.JobView{ID: removed, Stages: []apitype.StageView{}}, nil
 	}
-	return h.delete(ctx, q, func(j *fsm.Job) fsm.Command { return &fsm.RemoveJob{Job: j.ID, By: q.By, RequestID: q.id} })
+	jobs := h.jobResource
+	jobs.check = checkJobToDelete
+	return jobs.delete(ctx, q, func(j *fsm.Job) fsm.Command { return &fsm.RemoveJob{Job: j.ID, By: q.By, RequestID: q.id} })
 }

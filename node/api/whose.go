@@ -25,6 +25,15 @@ func checkJobName(s *fsm.State, q *request, j *fsm.Job) error {
 	return view.CheckChange(j, q.ref, q.person())
 }
 
+// checkJobToDelete is checkJobName for a deletion. Everybody may cancel or retry the runs of a schedule, but their results are its owner's.
+func checkJobToDelete(s *fsm.State, q *request, j *fsm.Job) error {
+	sc := s.Schedules.Get(j.Schedule)
+	if sc != nil && isColleagues(sc, q) && names.Normal(q.ref) == j.Spec.Name {
+		return apitype.ColleaguesJob(j.Spec.Name, j.ID, sc.By, "")
+	}
+	return checkJobName(s, q, j)
+}
+
 // findToRead returns the job that a parameter of a request names.
 func findToRead(s *fsm.State, q *request, ref string) (*fsm.Job, error) {
 	j, err := view.FindJob(s, ref)

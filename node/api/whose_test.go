@@ -76,7 +76,7 @@ func TestANameIsNotReadIfTheCallerHasAnOlderJobOfIt(t *testing.T) {
 	c.jobAs("anna@nas", "DELETE", "/v1/jobs/hello")
 }
 
-func TestRunsOfAScheduleBelongToEverybody(t *testing.T) {
+func TestRunsOfAScheduleBelongToEverybodyExceptForDeleting(t *testing.T) {
 	c := newCluster(t)
 	c.submitAs("carl@pc", "/v1/jobs", "{name: build, run: echo}")
 	c.submitAs("anna@nas", "/v1/jobs", "{name: build, schedule: {every: 24h}, run: echo}")
@@ -86,6 +86,8 @@ func TestRunsOfAScheduleBelongToEverybody(t *testing.T) {
 			t.Errorf("%s finds %s, want %s", method, j.ID, run)
 		}
 	}
+	c.askAs("carl@pc", "POST", "/v1/jobs/build/delete", "").problem(409, "conflict", string(run)+", which belongs to anna@nas")
+	c.jobAs("carl@pc", "POST", "/v1/jobs/"+string(run)+"/delete")
 }
 
 func TestAColleaguesScheduleChangesOnlyWithReplace(t *testing.T) {

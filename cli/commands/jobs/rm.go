@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -47,7 +48,7 @@ func runRm(ctx context.Context, c *command.Call) error {
 func removeNamed(ctx context.Context, c *command.Call) error {
 	var jobs []*apitype.JobView
 	for _, ref := range c.Args {
-		j, err := jobsToChange.Get(ctx, c, ref)
+		j, err := findJobToDelete(ctx, c, ref)
 		if err != nil {
 			return err
 		}
@@ -70,6 +71,22 @@ func removeNamed(ctx context.Context, c *command.Call) error {
 		return c.Screen.Show(screen.Answer{Value: screen.OneOrList(Jobs.List, jobs)})
 	}
 	return nil
+}
+
+// findJobToDelete refuses, as the node would, a name that means a colleague's job or a run of a colleague's schedule.
+func findJobToDelete(ctx context.Context, c *command.Call, ref string) (*apitype.JobView, error) {
+	j, err := jobsToChange.Get(ctx, c, ref)
+	if err != nil || j.Schedule == "" || names.Normal(ref) != j.Name {
+		return j, err
+	}
+	switch s, err := schedules.Get(ctx, c, j.Schedule); {
+	case errors.Is(err, task.ErrNotFound): // the runs outlive their schedule
+	case err != nil:
+		return nil, err
+	case s.ColleaguesSchedule:
+		return nil, apitype.ColleaguesJob(j.Name, j.ID, s.By, "")
+	}
+	return j, nil
 }
 
 // confirmRm asks before several jobs are deleted. At a terminal it also asks if one job may not be what the person means to lose.

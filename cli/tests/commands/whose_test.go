@@ -58,6 +58,17 @@ func TestNoCommandChangesAColleaguesJobByItsName(t *testing.T) {
 	b.expect(exit.Done, "cancel", "j000002")
 }
 
+func TestRmDeletesARunOfAColleaguesScheduleOnlyByItsID(t *testing.T) {
+	b := machineWithScheduleOf(t, colleague)
+	run := &b.api.add(task.Spec{Name: "night", Stages: []task.StageSpec{{Name: "main", Shards: 1}}}).view
+	run.Schedule = "night"
+	run.State = task.JobSucceeded
+	b.api.Reply(apitype.DeleteJob, func(*http.Request) apitype.JobView { return *run })
+	b.expect(exit.Conflict, "rm", "--yes", "night")
+	b.wants("stderr", b.err.String(), "belongs to "+colleague)
+	b.expect(exit.Done, "rm", "--yes", string(run.ID))
+}
+
 func TestOnlyATerminalGetsAColumnForSeveralOwners(t *testing.T) {
 	for _, c := range []struct {
 		by, startedBy         string
