@@ -57,11 +57,10 @@ func addNumber(ranges []task.Range, k int) []task.Range {
 // AfterCancel returns what a caller who has cancelled a job may not know, or nil.
 func (v *View) AfterCancel(j *fsm.Job, caller task.Person) *apitype.AfterCancel {
 	out := &apitype.AfterCancel{ColleaguesJob: ownerOf(j).IsColleagueOf(caller), KeepsFiles: v.keepsFiles(j)}
-	for other := range v.Jobs.NewestFirst {
-		goesOn := !other.State.Final() && !other.Cancelling
+	unfinished(v.State, func(other *fsm.Job) {
 		endsWithIt := other.ID == j.Spec.Parent.Job
-		if other.Spec.Name != j.Spec.Name || !goesOn || endsWithIt {
-			continue
+		if other.Spec.Name != j.Spec.Name || other.Cancelling || endsWithIt {
+			return
 		}
 		out.Schedule = cmp.Or(out.Schedule, v.scheduleOf(other))
 		if other.Person().IsColleagueOf(caller) {
@@ -69,7 +68,7 @@ func (v *View) AfterCancel(j *fsm.Job, caller task.Person) *apitype.AfterCancel 
 		} else {
 			out.OwnNamesakes = append(out.OwnNamesakes, other.ID)
 		}
-	}
+	})
 	if !out.ColleaguesJob && !out.KeepsFiles && len(out.OwnNamesakes)+out.OtherNamesakes == 0 {
 		return nil
 	}
