@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
+	"lanjobs/transport/apitest"
 )
 
 // filmShards is the number of shards of the job jfilm, which fakeAPI makes up. Shard 2 has failed, and shard 3 runs.
@@ -59,6 +60,7 @@ func (a *fakeAPI) serveFilm() {
 	a.ReplyJSON(apitype.GetRecipe.At("film"), `{`+filmParams+`}`)
 	a.ReplyJSON(apitype.GetJobParams.At("jfilm"), `{`+filmParams+`, "values": `+filmValues+`}`)
 	a.HandleRaw(apitype.DownloadResult.Request, a.sendResult)
+	a.Handle(apitype.DownloadFiles, a.contents)
 	a.Reply(apitype.GetJob.At("jfilm"), func(*http.Request) apitype.JobView {
 		n := apitype.Counts{Total: filmShards, Succeeded: filmShards - 2, Failed: 1, Running: 1}
 		started := stillClock{}.Wall()
@@ -118,6 +120,21 @@ func (a *fakeAPI) serveFilm() {
 		return list
 	})
 	a.Reply(apitype.GetShard.At("jfilm", "main", 0), func(*http.Request) apitype.ShardView { return filmShard(0) })
+}
+
+// contents sends files by their sums, to all but a viewer.
+func (a *fakeAPI) contents(r *http.Request) (all apitype.Bytes, _ error) {
+	if a.role == "viewer" {
+		return nil, task.ErrNotAllowed
+	}
+	bySum := map[task.Sum]string{}
+	for _, content := range a.filmResults() {
+		bySum[sumOf(content)] = content
+	}
+	for _, f := range apitest.BodyOf(apitype.DownloadFiles, r).Files {
+		all = append(all, bySum[f.Sum]...)
+	}
+	return all, nil
 }
 
 func (a *fakeAPI) sendResult(w http.ResponseWriter, r *http.Request) {

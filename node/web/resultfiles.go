@@ -2,8 +2,10 @@ package web
 
 import (
 	"archive/zip"
+	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +29,12 @@ const smallPicture, largePicture = 360, 1600
 
 // pictureWait limits how long one picture may keep the others waiting.
 const pictureWait = 15 * time.Second
+
+// An archive requests the small files of a group of results together.
+const (
+	zipGroup  = 128
+	smallFile = 64 << 10 // bytes
+)
 
 // beginDownload sets the headers by which a browser saves a response and never shows or runs it.
 func (v *visit) beginDownload(name, contentType string) {
@@ -90,7 +98,7 @@ func downloadFile(v *visit) {
 	}
 }
 
-// downloadZip sends the selected results as one archive. It passes one file after the other through, and stores none.
+// downloadZip sends the selected results as one archive. It stores no file, and holds only a group of small ones in memory.
 func downloadZip(v *visit) {
 	job, query := v.askedJob(), v.resultsQuery()
 	query.Set("copies", "1")
@@ -103,10 +111,13 @@ func downloadZip(v *visit) {
 	folder := job.Name + "-" + string(job.ID)
 	v.beginDownload(folder+".zip", "application/zip")
 	archive, taken := zip.NewWriter(v.w), map[string]bool{}
-	for _, r := range all {
-		name := zipName(r, taken)
-		if err := addToZip(v, archive, folder+"/"+name, r); err != nil {
-			v.abortDownload(fmt.Errorf("%s: %w", r.Name, err))
+	for group := range slices.Chunk(all, zipGroup) {
+		small := v.readSmall(group)
+		for _, r := range group {
+			name := zipName(r, taken)
+			if err := addToZip(v, archive, folder+"/"+name, r, small); err != nil {
+				v.abortDownload(fmt.Errorf("%s: %w", r.Name, err))
+			}
 		}
 	}
 	for _, name := range apitype.EmptyFoldersOf(list) {
@@ -159,19 +170,53 @@ func zipName(r *result, taken map[string]bool) string {
 // withoutBackslashes keeps a name inside the archive's folder. Windows would read a backslash as the end of a folder's name.
 func withoutBackslashes(name string) string { return strings.ReplaceAll(name, `\`, "_") }
 
-func addToZip(v *visit, archive *zip.Writer, name string, r *result) error {
-	resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, wholeRange)
+// readSmall returns the contents of the small files among some results, from one request. A file that it leaves out needs a request of its
+// own, which explains a failure. It leaves out all for a viewer, and on a node of release 0.13.0.
+func (v *visit) readSmall(results []*result) map[task.Sum][]byte {
+	var body apitype.FilesBody
+	for _, r := range results {
+		if r.Size > 0 && r.Size <= smallFile { // no machine needs to have an empty file
+			body.Files = append(body.Files, task.File{Sum: r.Sum, Size: r.Size})
+		}
+	}
+	if len(body.Files) < 2 {
+		return nil
+	}
+	resp, err := v.api.Open(v.r.Context(), apitype.DownloadFiles.With(body).Request)
 	if err != nil {
-		return err
+		return nil
 	}
 	defer resp.Body.Close()
+	defer io.CopyN(io.Discard, resp.Body, 1) // the connection can be used again only after the end was read
+	contents := map[task.Sum][]byte{}
+	for _, f := range body.Files {
+		content := make([]byte, f.Size)
+		if _, err := io.ReadFull(resp.Body, content); err != nil || task.Sum(fmt.Sprintf("%x", sha256.Sum256(content))) != f.Sum {
+			break
+		}
+		contents[f.Sum] = content
+	}
+	return contents
+}
+
+// addToZip adds a result to an archive. It requests the content unless small has it.
+func addToZip(v *visit, archive *zip.Writer, name string, r *result, small map[task.Sum][]byte) error {
+	var content io.Reader = bytes.NewReader(small[r.Sum])
+	if small[r.Sum] == nil {
+		resp, err := fileRef{string(r.Job), r.Stage, fmt.Sprint(r.Shard), r.Name, r.Aside}.open(v.r.Context(), v.api, wholeRange)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		content = resp.Body
+	}
 	header := &zip.FileHeader{Name: name, Method: zip.Store, Modified: cmp.Or(r.Date(), v.Now)} // pictures and videos are compressed already
 	header.SetMode(fs.FileMode(r.Perm() | 0o200))
 	entry, err := archive.CreateHeader(header)
 	if err != nil {
 		return err
 	}
-	n, err := io.Copy(entry, resp.Body)
+	n, err := io.Copy(entry, content)
 	if err == nil && n != r.Size {
 		err = io.ErrUnexpectedEOF
 	}

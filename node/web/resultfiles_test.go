@@ -2,6 +2,7 @@ package web
 
 import (
 	"archive/zip"
+	"fmt"
 	"image/jpeg"
 	"io"
 	"maps"
@@ -83,8 +84,9 @@ func TestBrowsersKeepAPictureOnlyUnderItsSum(t *testing.T) {
 	}
 }
 
-func TestAllResultsInOneArchive(t *testing.T) {
-	api := &fakeAPI{role: "viewer", results: map[string]string{"out/größe.txt": "1", `..\up`: "2", ".._up": "3", "empty": "", "HEAD": "beside an empty folder"}}
+// fetchZip returns the files of the archive of jfilm by name.
+func fetchZip(t *testing.T, api *fakeAPI) map[string]string {
+	t.Helper()
 	w := fetch(api, "/jobs/jfilm/results/download")
 	archive, err := zip.NewReader(strings.NewReader(w.Body.String()), int64(w.Body.Len()))
 	if err != nil {
@@ -99,6 +101,47 @@ func TestAllResultsInOneArchive(t *testing.T) {
 		content, _ := io.ReadAll(r)
 		got[f.Name] = string(content)
 	}
+	return got
+}
+
+func TestAnArchiveRequestsSmallFilesTogether(t *testing.T) {
+	results := map[string]string{"empty": "", "large": strings.Repeat("x", smallFile+1)}
+	for k := range 2 * zipGroup {
+		results[fmt.Sprint("small", k)] = fmt.Sprintf("<%d>", k)
+	}
+	want := map[string]string{}
+	for name, content := range results {
+		want["film-jfilm/"+name] = content
+	}
+	for _, c := range []struct {
+		name, role string
+		damage     *strings.Replacer
+		alone      int // how many files need a request of their own
+	}{
+		{"an operator", "operator", strings.NewReplacer(), 2},
+		{"a viewer", "viewer", strings.NewReplacer(), len(results)},
+		{"a damaged file", "operator", strings.NewReplacer("<254>", "<xxx>"), 4},
+		{"a response that ends early", "operator", strings.NewReplacer("<255>", "<2"), 3},
+	} {
+		api := &fakeAPI{role: c.role, results: results, replace: func(_, reply string) string { return c.damage.Replace(reply) }}
+		if !maps.Equal(fetchZip(t, api), want) {
+			t.Errorf("%s: the archive differs from the results", c.name)
+		}
+		alone := 0
+		for _, r := range api.Requests {
+			if strings.Contains(r.Path, "/results/main/") {
+				alone++
+			}
+		}
+		if alone != c.alone {
+			t.Errorf("%s: %d requests for single files, want %d", c.name, alone, c.alone)
+		}
+	}
+}
+
+func TestAllResultsInOneArchive(t *testing.T) {
+	api := &fakeAPI{role: "viewer", results: map[string]string{"out/größe.txt": "1", `..\up`: "2", ".._up": "3", "empty": "", "HEAD": "beside an empty folder"}}
+	got := fetchZip(t, api)
 	if want := map[string]string{"film-jfilm/out/größe.txt": "1", "film-jfilm/.._up": "2", "film-jfilm/main-0/.._up": "3", "film-jfilm/empty": "",
 		"film-jfilm/HEAD": "beside an empty folder", "film-jfilm/refs/tags/": ""}; !maps.Equal(got, want) {
 		t.Errorf("the archive has %q", got)
