@@ -57,6 +57,13 @@ func (m backend) Forward(ctx context.Context, r *transport.APIRequest) (*transpo
 
 // Call implements api.Peers.
 func (m backend) Call(ctx context.Context, to task.NodeID, method transport.Method, request, reply any) error {
+	if method == transport.MethodReadLogs && to == m.identity.NodeID { // encoding and decoding the output would cost more than reading it
+		logs, err := m.logs.ReadMany(ctx, to, request.(*transport.LogsRequest))
+		if err == nil {
+			*reply.(*transport.LogsReply) = *logs
+		}
+		return err
+	}
 	return m.net.Caller.Call(ctx, to, method, request, reply)
 }
 

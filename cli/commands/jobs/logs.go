@@ -47,6 +47,7 @@ With -k or -o json, it is 0 only if the selected tasks have ended and nothing is
 }
 
 func runLogs(ctx context.Context, c *command.Call) error {
+	defer collectSeldom()()
 	follows := c.Flags.Bool("follow") && c.Flags.String("grep") == "" // a search refuses to follow
 	job, ref, err := findJobOrRun(ctx, c, c.Args[0], follows)
 	if err != nil {

@@ -1,10 +1,10 @@
 package follow
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -134,7 +134,9 @@ func (l *Logs) awaitLastWrites(printed <-chan struct{}) {
 
 func (l *Logs) pages(id task.JobID) *stream.Client {
 	l.job = id
-	c := &stream.Client{Get: l.get, Clock: l.API.Clock, Job: id, Query: l.Query}
+	var page bytes.Buffer // the client decodes a page before it requests the next one
+	get := func(ctx context.Context, r apitype.Request) ([]byte, http.Header, error) { return l.get(ctx, r, &page) }
+	c := &stream.Client{Get: get, Clock: l.API.Clock, Job: id, Query: l.Query}
 	c.Query.Streams = slices.Sorted(maps.Keys(l.Sinks))
 	slices.Reverse(c.Query.Streams) // stdout comes first
 	return c
@@ -145,7 +147,7 @@ func Getter(api *client.Client) stream.Get {
 	l := &Logs{API: api}
 	return func(ctx context.Context, r apitype.Request) ([]byte, http.Header, error) {
 		for start := api.Clock.Awake(); ; {
-			body, header, err := l.get(ctx, r)
+			body, header, err := l.get(ctx, r, &bytes.Buffer{})
 			mayRepeat := err != nil && api.Retryable(err) && api.Clock.Awake()-start < dataGrace
 			if !mayRepeat || !async.Sleep(ctx, api.Clock, maxPoll) {
 				return body, header, err
@@ -154,15 +156,16 @@ func Getter(api *client.Client) stream.Get {
 	}
 }
 
-// get reads all of an answer, so that a broken connection never leaves half of one in the output.
-func (l *Logs) get(ctx context.Context, r apitype.Request) (body []byte, _ http.Header, _ error) {
+// get reads all of an answer into body, so that a broken connection never leaves half of one in the output.
+func (l *Logs) get(ctx context.Context, r apitype.Request, body *bytes.Buffer) ([]byte, http.Header, error) {
 	bound, cancel := transport.WithStallTimeout(ctx, l.API.Clock, pageTimeout)
 	defer cancel()
 	resp, err := l.API.Open(bound, r)
 	if err == nil {
 		defer resp.Body.Close()
-		if body, err = io.ReadAll(resp.Body); err == nil {
-			return body, resp.Header, nil
+		body.Reset()
+		if _, err = body.ReadFrom(resp.Body); err == nil {
+			return body.Bytes(), resp.Header, nil
 		}
 		err = fmt.Errorf("%w (%v)", client.ErrBroken, err)
 	}
