@@ -8,6 +8,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/runner/guard"
+	"lanjobs/task/system/async"
 )
 
 // This file prepares the attempts that wait in the guard's slot queue (task.SlotQueue).
@@ -52,9 +53,13 @@ var errNoSlot = errors.New("the input files have not arrived in time")
 // fetchInTime downloads the input files of an attempt. One for the slot queue may not take longer than it may wait.
 func (pr *preparer) fetchInTime(ctx context.Context, rec *record) error {
 	if rec.Enqueued {
-		var cancel func()
-		ctx, cancel = context.WithTimeoutCause(ctx, rec.waitsUntil.Sub(pr.cfg.Clock.Boot()), errNoSlot)
-		defer cancel()
+		var cancel context.CancelCauseFunc
+		ctx, cancel = context.WithCancelCause(ctx)
+		defer cancel(nil)
+		go func() {
+			async.Sleep(ctx, pr.cfg.Clock, rec.waitsUntil.Sub(pr.cfg.Clock.Boot()))
+			cancel(errNoSlot)
+		}()
 	}
 	err := pr.cfg.Carrier.Fetch(ctx, rec.Workspace)
 	if err != nil && context.Cause(ctx) == errNoSlot {

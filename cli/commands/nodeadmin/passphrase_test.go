@@ -1,6 +1,7 @@
 package nodeadmin
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"os"
@@ -76,7 +77,11 @@ func TestBackupSealedWithRawBytesOpens(t *testing.T) {
 	}
 	w := &command.World{Screen: screen.Screen{Stderr: io.Discard, Getenv: os.Getenv}}
 	w.Input.TTY, w.Input.Secret = true, func(context.Context, func()) ([]byte, error) { return []byte(wideWords + "\n\x00"), nil }
-	if got, err := openBackup(t.Context(), command.NewCall(w, nil, ""), "old.backup", file); string(got) != plain {
-		t.Errorf("%q, %v", got, err)
+	sealed, err := transport.ReadBackup(bytes.NewReader(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := openBackup(t.Context(), command.NewCall(w, nil, ""), "old.backup", sealed); err != nil || string(got.State) != plain {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

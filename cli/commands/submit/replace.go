@@ -52,14 +52,6 @@ func (s *Submitter) confirmReplace(ctx context.Context, specs []*task.Spec) erro
 	return nil
 }
 
-// ReplaceFlag is the flag of all commands that change or remove a schedule.
-var ReplaceFlag = command.Flag{Name: "replace", Value: false, Usage: "change the schedule even if it belongs to another account"}
-
-// CheckOwner returns an error if a command may not change a schedule.
-func CheckOwner(c *command.Call, s *apitype.ScheduleView) error {
-	return checkOwner(s, c.Flags.Bool(ReplaceFlag.Name))
-}
-
 func checkOwner(s *apitype.ScheduleView, mayReplace bool) error {
 	if s.ColleaguesSchedule && !mayReplace {
 		return apitype.ColleaguesSchedule(s.Name, s.By)

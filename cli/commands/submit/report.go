@@ -86,7 +86,8 @@ func sayWhereResultsStay(c *command.Call, r *apitype.SubmitReply, specs []*task.
 	if specs[i].KeepsResults {
 		span += ", and those of the newest success until there is another"
 	}
-	c.Report.Note("lanjobs: note: the results of a run stay in the cluster for %s. To fetch them: %s", span, paste.Command("lanjobs get %s", r.Schedule))
+	c.Report.Note("lanjobs: note: the results of a run stay in the cluster for %s. %s", span,
+		report.Typing(report.FetchRun, paste.Command("lanjobs get %s", r.Schedule)))
 }
 
 // Note returns a notice if a submitted job already existed or cannot start yet, and "" otherwise.

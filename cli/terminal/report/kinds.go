@@ -77,6 +77,7 @@ const (
 // Steps for a new schedule.
 const (
 	RunNow         StepKind = "To run it now"
+	FetchRun       StepKind = "To fetch them"
 	RemoveSchedule StepKind = "to remove it"
 	ForceEachRun   StepKind = "To let each run replace its results, add --force --keep-replaced 30d to the line"
 )

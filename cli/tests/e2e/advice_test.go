@@ -192,6 +192,8 @@ func adviceScenes() []adviceScene {
 			line: `lanjobs retry $(cat id)`, between: `:`, goal: succeeds("$(cat id)")},
 
 		{kind: report.RunNow, isAlone: true, line: `lanjobs run -v --name yearly --schedule '0 0 1 6 *' -- touch ran`, goal: `test -e ran`},
+		{kind: report.FetchRun, isAlone: true, setup: `printf '%s\n' 'name: yearly' 'schedule: {every: 300d}' 'run: echo made > r' 'results: [r]' > job.yaml`,
+			line: `lanjobs submit job.yaml`, between: `lanjobs schedule trigger yearly --wait`, goal: `grep -q made r`},
 		{kind: report.RemoveSchedule, isAlone: true, line: `lanjobs run -v --name yearly --schedule '0 0 1 6 *' -- true`, goal: `! lanjobs schedule show yearly`},
 		{kind: report.ForceEachRun, name: "at the submit", isAlone: true, exports: addsForce, line: stamping,
 			between: `lanjobs schedule trigger stamp --wait`, goal: `lanjobs schedule trigger stamp --wait`},

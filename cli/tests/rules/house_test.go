@@ -80,6 +80,7 @@ var importRules = []struct{ pkg, imports, why string }{
 	{"node/files", "node/files/filestore transport task", "machines without a ledger store, move and clean up files too"},
 	{"node/files/logstore", "node/files/storage transport task", "machines without a ledger keep and serve output too"},
 	{"node/raft", "node/raft node/machine/local node/monitor/observe transport fsm task", "Raft keeps entries, whoever proposes them and whatever they mean"},
+	{"node/raft/recovery", "node/raft node/machine/local node/monitor/observe node/files/filestore transport fsm task", "a restore brings back a ledger, and the files of its schedules"},
 	{"node/members", "node/members node/leader node/machine/local node/raft/raftstore node/files/filestore transport fsm task", "a machine joins and calls others before it runs any task"},
 	{"node/members/clocks", "node/leader/wallclock node/machine/doctor node/machine/notices transport task", "clocks are compared without a ledger or a leader too"},
 	{"node/members/clones", "node/members/network node/machine/local node/machine/notices transport task", "a clone is found before Raft starts"},
