@@ -231,6 +231,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.bound(apply)
 	later.raisedLevel()
 	later.strict()
+	later.downloads()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
@@ -331,6 +332,24 @@ func (w laterWork) strict() {
 	notKept := []task.Warning{{Kind: task.WrittenNotKept, Name: "no room"}}
 	w.must(&Report{Node: l.Node, Ended: []task.Report{{Job: l.Ref.Job, Fence: l.Fence, Outcome: failure, Warnings: notKept}}})
 	w.exit(w.leaseIn("jstrict", 1, 0), 0)
+}
+
+// downloads adds a private job that stays for its results, of which one was downloaded.
+func (w laterWork) downloads() {
+	st := stage("main", 1)
+	st.Results = []string{"*"}
+	c := submit("jdownloaded", st)
+	c.Spec, _ = json.Marshal(task.Spec{Name: "jdownloaded", Queue: "default", Retain: task.Day, Stages: []task.StageSpec{st}, KeepsResults: true, Umask: 0o077})
+	c.Digest = c.Spec
+	w.must(c)
+	l := w.lease("jdownloaded", 0)
+	model := file("model", "1")
+	w.must(&PutResults{Ref: l.Ref, Fence: l.Fence, Files: []task.File{model, file("notes", "2")}, Final: true})
+	w.exit(l, 0)
+	w.must(&NoteDownloads{Job: "jdownloaded", Results: deliver("main", 0, model).Results})
+	if w.s.Jobs.Get("jdownloaded").DownloadedUptime == 0 {
+		w.t.Fatal("the download was not stored")
+	}
 }
 
 // items adds a batch that was divided at a bad item, and whose rest runs with an automatic lease.
