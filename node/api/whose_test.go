@@ -1,11 +1,13 @@
 package api
 
 import (
+	"bytes"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 
+	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/transport"
@@ -74,6 +76,29 @@ func TestANameIsNotReadIfTheCallerHasAnOlderJobOfIt(t *testing.T) {
 	}
 	c.submitAs(browser, "/v1/jobs", hello)
 	c.jobAs("anna@nas", "DELETE", "/v1/jobs/hello")
+}
+
+// A machine reads a snapshot after a restore, and after most restarts.
+func TestEndedJobsKeepTheirOwnersInASnapshot(t *testing.T) {
+	c := newCluster(t)
+	annas := c.submitAs("anna@nas", "/v1/jobs", hello)
+	bens := c.submitAs("ben@pc", "/v1/jobs", hello)
+	for _, id := range []task.JobID{annas, bens} {
+		if j := c.jobAs("anna@nas", "DELETE", "/v1/jobs/"+string(id)); !j.State.Final() {
+			t.Fatalf("the cancelled job is %s", j.State)
+		}
+	}
+	var snapshot bytes.Buffer
+	if err := c.state.Snapshot().Write(&snapshot); err != nil {
+		t.Fatal(err)
+	}
+	restored, err := fsm.Read(&snapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.state = restored
+	c.askAs("anna@nas", "POST", "/v1/jobs/hello/delete", "").problem(409, "conflict", string(bens)+", which belongs to ben@pc")
+	c.askAs("anna@nas", "GET", "/v1/jobs/hello", "").problem(409, "conflict", "For your own, write "+string(annas))
 }
 
 func TestRunsOfAScheduleBelongToEverybodyExceptForDeleting(t *testing.T) {

@@ -12,7 +12,7 @@ func ownerOf(j *fsm.Job) task.Person {
 	if j.IsScheduled() {
 		return task.Anybody
 	}
-	return j.Person()
+	return task.PersonOf(j.By) // Job.Person is known only until the job ends
 }
 
 // NamesColleaguesJob reports whether ref has found a job by its name, and the job is not the caller's.
@@ -35,7 +35,7 @@ func CheckRead(s *fsm.State, found *fsm.Job, ref string, caller task.Person) err
 		return nil
 	}
 	for j := range s.Jobs.NewestFirst {
-		if j.Person() == caller && j.Spec.Name == found.Spec.Name && j.Spec.IsExec() == found.Spec.IsExec() {
+		if task.PersonOf(s.Jobs.SubmitterOf(j)) == caller && j.Spec.Name == found.Spec.Name && j.Spec.IsExec() == found.Spec.IsExec() {
 			return apitype.ColleaguesJob(found.Spec.Name, found.ID, found.By, j.ID)
 		}
 	}
