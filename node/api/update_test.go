@@ -58,6 +58,23 @@ func (c *cluster) succeedWith(job task.JobID, digit string) {
 	c.exit("n3", job, 0, 0, fence, task.Outcome{End: task.EndExited})
 }
 
+func TestAPreviewCountsTheEarlierVersionsThatGo(t *testing.T) {
+	c := newCluster(t)
+	job := c.submit("name: scan\nresults: [page]\nrun: scan\n")
+	for _, round := range []struct {
+		digit string
+		lost  int
+	}{{"1", 0}, {"2", 1}, {"2", 0}} {
+		c.succeedWith(job, round.digit)
+		var preview apitype.RetryPreview
+		c.ask("POST", "/v1/jobs/scan/retry/preview", `{"all":true}`).ok(&preview)
+		if preview.LostPrevious == nil || *preview.LostPrevious != round.lost || len(preview.Notes) > 0 {
+			t.Errorf("after version %s the preview is %+v, want %d lost files and no note", round.digit, preview, round.lost)
+		}
+		c.ask("POST", "/v1/jobs/scan/retry", `{"all":true}`).ok(&apitype.JobView{})
+	}
+}
+
 func TestAnAnswerHoldsForTheResultOfItsQuestion(t *testing.T) {
 	c := newCluster(t)
 	job := c.submit("name: scan\nresults: [page]\nrun: scan\n")

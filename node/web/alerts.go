@@ -28,6 +28,7 @@ const (
 func alerts(v *visit) any {
 	all := v.get(apitype.ListAlerts.Set("since", pastAlerts)).Items
 	open, past := partition(all, func(a task.Alert) bool { return a.Open() })
+	v.loadRetryable(open)
 	return alertsData{
 		Open: first(open, maxOpenAlerts), More: max(len(open)-maxOpenAlerts, 0), Past: first(foldAlerts(past), maxPastAlerts),
 		Silences: v.get(apitype.ListSilences).Items,

@@ -31,6 +31,12 @@ func colours(text []byte, times bool) template.HTML {
 	return template.HTML(out.String()) //nolint:gosec // every text went through html.EscapeString
 }
 
+// markFirstLine highlights the first line of what colours has returned.
+func markFirstLine(lines template.HTML) template.HTML {
+	marked := strings.Replace(string(lines), "<span>", "<mark>", 1)
+	return template.HTML(strings.Replace(marked, "</span>", "</mark>", 1)) //nolint:gosec // only two tags were exchanged
+}
+
 // cutTime returns the timestamp at the start of a line, including the following space, or nothing if there is none.
 func cutTime(line []byte) (text []byte, at time.Time) {
 	n := bytes.IndexByte(line, ' ')

@@ -11,7 +11,10 @@ import (
 type deleteQuestion struct {
 	Job       apitype.JobView
 	Results   *gallery
-	Unfetched int // how many of the results may exist only in the cluster
+	Previous  *gallery // the results from before a retry
+	Failed    *gallery // the files of failed and cancelled tasks
+	Written   *gallery // what tasks without results have written
+	Unfetched int      // how many of the results may exist only in the cluster
 }
 
 // askToDelete loads the page that asks before a job is deleted.
@@ -31,6 +34,17 @@ func askToDelete(v *visit) any {
 		if !d.Job.Fetched && r.DeliveredTo == "" {
 			d.Unfetched++
 		}
+	}
+	count := func(set apitype.Aside) *gallery {
+		query := set.Select(url.Values{})
+		return galleryOf(v, listResults(v, d.Job.ID, query), nil, query)
+	}
+	if d.Job.HasResults {
+		d.Previous = count(apitype.PreviousResults)
+		d.Failed = count(apitype.FailedFiles)
+	}
+	if d.Job.Written != nil {
+		d.Written = count(apitype.WrittenFiles)
 	}
 	v.Title = "Delete " + d.Job.Name + "?"
 	return d

@@ -46,7 +46,7 @@ func onlyFilm(all []*result) *result {
 // oneFilm loads the page that plays a result.
 func oneFilm(v *visit) any {
 	d := pictureData{Job: v.askedJob()}
-	query, name := v.params("failed", "previous"), v.query.Get("name")
+	query, name := v.resultsQuery(), v.query.Get("name")
 	query.Set("stage", v.r.PathValue("stage"))
 	query.Set("shards", v.r.PathValue("shard"))
 	all := listResults(v, d.Job.ID, query)

@@ -28,6 +28,7 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"static":      func(name string) string { return static[name] },
 		"sign":        signOf,
 		"stateName":   stateName,
+		"jobState":    jobState,
 		"counted":     wording.Count,
 		"length":      duration.Long,
 		"latency":     latency,
@@ -45,7 +46,6 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"person":      person,
 		"item":        itemText,
 		"signal":      apitype.NameSignal,
-		"exactly":     duration.Exact,
 		"maxPriority": func() int { return task.MaxPriority },
 		"tasks":       taskNumbers,
 		"say":         say,
@@ -67,6 +67,9 @@ func templateFuncs(static map[string]string) template.FuncMap {
 		"work":        func(j apitype.JobView) apitype.Counts { return j.Work() },
 		"stageWork":   func(s apitype.StageView) apitype.Counts { return s.Work() },
 		"jobTime":     jobTime,
+		"timeSpent":   timeSpent,
+		"unquoted":    func(g apitype.DeadGroup) int { return g.Unquoted() },
+		"quoted":      quotedGroup,
 		"command":     commandOf,
 		"saving":      savingOf,
 		"trim":        strings.TrimSpace,
@@ -108,6 +111,14 @@ func stateName(state any) string {
 	return name
 }
 
+// jobState returns the state of a job for the template "state". For the API, a paused job is running or pending.
+func jobState(j apitype.JobView) string {
+	if j.Paused {
+		return "paused"
+	}
+	return string(j.State)
+}
+
 // plain returns the last n characters of a task's output, without terminal escape sequences.
 func plain(output string, n int) string {
 	return string(newest([]rune(termtext.Plain(output)), n))
@@ -116,6 +127,11 @@ func plain(output string, n int) string {
 // lastLines returns the end of a task's output, where the reason for a failure usually is.
 func lastLines(output string) string {
 	return strings.Join(newest(strings.Split(strings.TrimSpace(plain(output, 600)), "\n"), 5), "\n")
+}
+
+// quotedGroup returns the tasks of a group that have one of its messages.
+func quotedGroup(g apitype.DeadGroup, m apitype.DeadMessage) apitype.DeadGroup {
+	return apitype.DeadGroup{Stage: g.Stage, Count: m.Count, Shards: m.Shards, Items: m.Items}
 }
 
 // fix converts a text to HTML, and puts its commands in <code> tags.
@@ -198,14 +214,16 @@ func timeLeftOf(j apitype.JobView) string {
 	return wording.JoinFacts(facts...)
 }
 
-// againLabel returns the label of the button that retries what has failed or was cancelled in a job, or "" if there is nothing.
+// againLabel returns the label of the button that retries what has failed or was cancelled in a job, or "" if a retry cannot help.
 func againLabel(j apitype.JobView) string {
 	stopped := j.State.Final() && j.State != task.JobSucceeded
 	wasCutShort := j.Shards.Cancelled > 0 && j.State != task.JobFailed && j.State != task.JobPartial
 	switch {
+	case j.IsExec, j.Stopping:
+		return ""
 	case stopped && (j.Shards.Failed == 0 || wasCutShort):
 		return "Run the rest"
-	case j.Shards.Failed == 0:
+	case j.Shards.Failed == 0, j.OverFileLimit:
 		return ""
 	case j.Items != nil:
 		return "Run " + wording.Count(j.Items.Failed, "item") + " again"
@@ -221,8 +239,34 @@ func took(seconds float64) string {
 	return duration.Long(math.Round(seconds))
 }
 
-// jobTime returns how long a job has run, or "" if it has not started. It does not use this machine's clock, which may be wrong.
+// jobTime returns how long a job has run, for a list. It returns "" if the job has not started.
 func jobTime(j apitype.JobView) string {
+	if j.HadBreak {
+		return sinceStart(j) + " with breaks"
+	}
+	return sinceStart(j)
+}
+
+// phrase is a text with one stressed part.
+type phrase struct{ Before, Stressed, After string }
+
+// timeSpent says how long a job has run. It returns nil if the job has not started.
+func timeSpent(j apitype.JobView) *phrase {
+	switch {
+	case j.Started == nil:
+		return nil
+	case j.Ended != nil && j.HadBreak:
+		return &phrase{"ended", sinceStart(j), " after its first start"}
+	case j.Ended != nil:
+		return &phrase{"took", sinceStart(j), ""}
+	case j.HadBreak || j.Paused:
+		return &phrase{"first started", sinceStart(j), " ago"}
+	}
+	return &phrase{"running for", sinceStart(j), ""}
+}
+
+// sinceStart returns the time from a job's first start until its end or now, or "". It does not use this machine's clock, which may be wrong.
+func sinceStart(j apitype.JobView) string {
 	switch {
 	case j.Started == nil:
 		return ""
@@ -265,7 +309,7 @@ func tenths(x float64) float64 { return math.Round(10*x) / 10 }
 // usually returns how long the last successful run of a schedule took, or "".
 func usually(runs []apitype.RunView) string {
 	for _, r := range runs {
-		if r.State == task.JobSucceeded && r.Started != nil && r.Ended != nil {
+		if r.State == task.JobSucceeded && r.Started != nil && r.Ended != nil && !r.HadBreak {
 			return duration.Short(r.Ended.Sub(*r.Started).Seconds())
 		}
 	}

@@ -23,6 +23,10 @@ type jobData struct {
 	Graph    graph
 	Why      []reason
 	Failures []apitype.DeadGroup
+	// MoreFailed counts the failed tasks that Failures leaves out.
+	MoreFailed int
+
+	Written  *gallery   // what tasks without results have written
 	Results  *gallery   // counts them, and shows none
 	Film     *result    // the video that the page plays
 	Table    *itemTable // nil if Withheld is set
@@ -62,12 +66,24 @@ func oneJob(v *visit) any {
 	}
 	if job.Shards.Failed > 0 {
 		d.Failures = v.get(apitype.ListDead.Where(url.Values{"job": {string(job.ID)}, "limit": {"3"}})).Items
+		d.MoreFailed = countOthers(job.Shards.Failed, d.Failures)
+	}
+	if job.Written != nil {
+		d.Written = someFiles(v, job.ID, apitype.WrittenFiles.Select(url.Values{}))
 	}
 	d.RepairedBy = v.repairs([]apitype.JobView{job})[job.ID]
 	d.loadResults(v)
 	d.loadTab(v)
 	v.Title = job.Name
 	return &d // through a pointer, the template can call the methods of the job
+}
+
+// countOthers returns how many of total failed tasks are in none of the groups.
+func countOthers(total int, groups []apitype.DeadGroup) int {
+	for _, g := range groups {
+		total -= g.Count
+	}
+	return max(total, 0)
 }
 
 // tableOrRefusal loads the table of a job's page. If the API keeps the job's output from the user, it returns the reason instead.
@@ -79,13 +95,33 @@ func tableOrRefusal(v *visit, job *apitype.JobView) (table *itemTable, reason st
 	if !errors.Is(v.err, task.ErrNotAllowed) {
 		return table, ""
 	}
-	refusal := task.Explain(v.err)
+	reason = refusalText(v.err)
 	v.err = nil
-	return nil, refusal.Detail + " " + refusal.Hint
+	return nil, reason
+}
+
+// refusalText says why the API has refused a request, and what to do.
+func refusalText(err error) string {
+	refusal := task.Explain(err)
+	return strings.TrimSpace(refusal.Detail + " " + refusal.Hint)
 }
 
 // HasOneTask reports whether the job is a single command. Its page begins with the output.
 func (d *jobData) HasOneTask() bool { return len(d.Job.Stages) == 1 && d.Job.Work().Total == 1 }
+
+// TimeLink returns the URL that gives more time to the task which explains the job's failure, or "" if no time limit has stopped it.
+func (d *jobData) TimeLink() string {
+	e := d.Job.Error
+	if e == nil || e.Job != d.Job.ID {
+		return ""
+	}
+	shard := &apitype.ShardView{Stage: e.Attempt.Stage, Shard: e.Attempt.Shard, State: e.ShardState, History: []apitype.AttemptView{e.Attempt}}
+	t := askedTask{d.Job, shard}
+	if t.ExceededLimit() == "" || !t.CanGetTime() {
+		return ""
+	}
+	return t.Link() + "/time"
+}
 
 // Faults returns the sentences about the machines that fail the job.
 func (d *jobData) Faults() []string { return roster.Faults(d.Job.Faults) }

@@ -170,11 +170,12 @@ func has(states, state string) bool {
 
 // errorGroup has the failed shards of all jobs that failed with the same error.
 type errorGroup struct {
-	Error, Tail string
-	Count       int
-	Groups      []apitype.DeadGroup
-	Retry       string // the URL that retries all these shards
-	IsRepaired  bool   // later runs have repaired all these jobs
+	Error      string
+	Count      int
+	Groups     []apitype.DeadGroup
+	Retry      string // the URL that retries these shards, except those for which that cannot help
+	Retried    int    // how many shards it retries
+	IsRepaired bool   // later runs have repaired all these jobs
 }
 
 // failuresPerPage is how many groups of failed shards the page shows.
@@ -188,12 +189,9 @@ func (d *jobsData) loadFailures(v *visit, filter url.Values, total int) {
 	if len(groups) >= failuresPerPage && !isSearch {
 		groups = v.get(newest.Set("turns", "1")).Items
 	}
-	for _, g := range groups {
-		total -= g.Count
-	}
 	filter.Set("dead", "1")
 	jobs := v.listJobs(filter).Items
-	d.MoreFailed = max(total, 0)
+	d.MoreFailed = countOthers(total, groups)
 	d.Failures = groupByError(groups)
 	markRepaired(d.Failures, v.repairs(jobs))
 }
@@ -209,12 +207,15 @@ func groupByError(groups []apitype.DeadGroup) (out []errorGroup) {
 		i := slices.IndexFunc(out, func(e errorGroup) bool { return e.Error == g.Error })
 		if i < 0 {
 			i = len(out)
-			out = append(out, errorGroup{Error: g.Error, Tail: g.Tail, Retry: "/dead/retry?"})
+			out = append(out, errorGroup{Error: g.Error, Retry: "/dead/retry?"})
 		}
 		e := &out[i]
 		e.Count += g.Count
 		e.Groups = append(e.Groups, g)
-		e.Retry += url.Values{"of": {g.Target()}}.Encode() + "&"
+		if !g.NoRetry {
+			e.Retry += url.Values{"of": {g.Target()}}.Encode() + "&"
+			e.Retried += g.Count
+		}
 	}
 	return out
 }

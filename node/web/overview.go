@@ -85,6 +85,7 @@ const cardShards = 3
 
 func overview(v *visit) any {
 	known, alerts := partition(v.get(apitype.ListAlerts.Set("state", "open")).Items, func(a task.Alert) bool { return a.AckedBy != "" })
+	v.loadRetryable(alerts)
 	next := v.get(apitype.ListSchedules).Items
 	next = slices.DeleteFunc(next, func(s apitype.ScheduleView) bool { return s.State != "active" })
 	next, followers := partition(next, func(s apitype.ScheduleView) bool { return len(s.Next) > 0 })

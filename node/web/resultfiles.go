@@ -51,6 +51,15 @@ type fileRef struct {
 	aside                   apitype.Aside
 }
 
+// savedName returns the name under which a browser saves the file. That of an earlier version, or of a failed task's file, differs from
+// the name of the result. It cannot have a folder, because browsers drop that.
+func (f fileRef) savedName() string {
+	if f.aside == apitype.PreviousResults || f.aside == apitype.FailedFiles {
+		return string(f.aside) + "-" + path.Base(f.name)
+	}
+	return path.Base(f.name)
+}
+
 // askedFile returns the file that a page's URL names.
 func (v *visit) askedFile() fileRef {
 	return fileRef{v.r.PathValue("job"), v.r.PathValue("stage"), v.r.PathValue("shard"), v.query.Get("name"), apitype.AsideIn(v.query)}
@@ -86,7 +95,7 @@ func downloadFile(v *visit) {
 		return
 	}
 	defer resp.Body.Close()
-	v.beginDownload(path.Base(file.name), cmp.Or(filmType(file.name), "application/octet-stream"))
+	v.beginDownload(file.savedName(), cmp.Or(filmType(file.name), "application/octet-stream"))
 	for _, name := range []string{"Content-Length", "Content-Range", "Accept-Ranges", "ETag"} {
 		if value := resp.Header.Get(name); value != "" {
 			v.w.Header().Set(name, value)
@@ -109,7 +118,8 @@ func downloadZip(v *visit) {
 		return
 	}
 	folder := job.Name + "-" + string(job.ID)
-	v.beginDownload(folder+".zip", "application/zip")
+	set := apitype.AsideIn(query)
+	v.beginDownload(strings.TrimSuffix(folder+"-"+string(set), "-")+".zip", "application/zip")
 	archive, taken := zip.NewWriter(v.w), map[string]bool{}
 	for group := range slices.Chunk(all, zipGroup) {
 		small := v.readSmall(group)
@@ -119,6 +129,9 @@ func downloadZip(v *visit) {
 				v.abortDownload(fmt.Errorf("%s: %w", r.Name, err))
 			}
 		}
+	}
+	for i := range list {
+		list[i].EmptyFolders = task.Map(list[i].EmptyFolders, func(name string) string { return folderOf(set, &list[i]) + name })
 	}
 	for _, name := range apitype.EmptyFoldersOf(list) {
 		header := &zip.FileHeader{Name: folder + "/" + withoutBackslashes(name) + "/", Modified: v.Now}
@@ -130,7 +143,7 @@ func downloadZip(v *visit) {
 	if err := archive.Close(); err != nil {
 		v.abortDownload(err)
 	}
-	if v.r.Method == http.MethodGet && apitype.AsideIn(query) == "" {
+	if v.r.Method == http.MethodGet && set == "" {
 		v.noteDownloads(job.ID, list)
 	}
 }
@@ -151,15 +164,38 @@ func unreachable(job *apitype.JobView, all []*result) error {
 	case len(all) == 0:
 		return task.NewProblem(task.ErrNotFound, job.Name+" has no results yet.", "")
 	case len(missing) > 0:
+		get := getCommand(job.ID, all[0].Aside)
 		return task.NewProblem(task.ErrNotFound, "No reachable machine has "+task.ShowFiles(task.Map(missing, func(r *result) task.File { return r.File }))+".",
-			"Wake "+missing[0].NodeName+" if it sleeps, or fetch the other results: "+paste.Command("lanjobs get %s", job.ID))
+			"Wake "+missing[0].NodeName+" if it sleeps, or fetch the other files: "+get)
 	}
 	return nil
 }
 
+// getCommand returns the command that fetches a set of a job's files.
+func getCommand(job task.JobID, set apitype.Aside) string {
+	switch set {
+	case apitype.PreviousResults:
+		return paste.Command("lanjobs get %s --previous", job)
+	case apitype.FailedFiles:
+		return paste.Command("lanjobs get %s --failed", job)
+	}
+	return paste.Command("lanjobs get %s", job)
+}
+
+// folderOf returns the folder into which lanjobs get copies a file of a set, with a slash at its end. It returns "" for a present result.
+func folderOf(set apitype.Aside, r *apitype.ResultView) string {
+	if set == "" {
+		return ""
+	}
+	if set == apitype.WrittenFiles && r.ShardFailed {
+		set = apitype.FailedFiles
+	}
+	return fmt.Sprintf("%s/%s/%d/", set, r.Stage, r.Shard)
+}
+
 // zipName returns a file's name in an archive, and marks it as taken. A name that is taken goes into a folder for its shard.
 func zipName(r *result, taken map[string]bool) string {
-	name := withoutBackslashes(r.Name)
+	name := folderOf(r.Aside, &r.ResultView) + withoutBackslashes(r.Name)
 	for taken[name] {
 		name = fmt.Sprintf("%s-%d/%s", r.Stage, r.Shard, name)
 	}

@@ -24,13 +24,26 @@ const (
 type result struct {
 	apitype.ResultView
 	Job   task.JobID
-	Aside apitype.Aside // set for a file of a failed task, or from before a retry
+	Aside apitype.Aside // set for a file that is no present result
 	From  shardName
 	order string
 }
 
 // Base returns the file's name without its folders.
 func (r *result) Base() string { return path.Base(r.Name) }
+
+// Origin says what kind of file this is, or returns "" for a present result.
+func (r *result) Origin() string {
+	switch r.Aside {
+	case apitype.PreviousResults:
+		return "an earlier version, from before a retry"
+	case apitype.FailedFiles:
+		return "left by an attempt that has not succeeded"
+	case apitype.WrittenFiles:
+		return "written outside any results"
+	}
+	return ""
+}
 
 // IsPicture reports whether a thumbnail of the file is worth a try.
 func (r *result) IsPicture() bool { return thumbnail.Likely(r.Name, r.Size) }
@@ -50,7 +63,7 @@ func (r *result) Download() string { return r.link("/download") }
 // Picture returns the URL of a thumbnail. It has a part of the file's sum, so browsers may keep the picture.
 func (r *result) Picture() string { return r.link("/picture") + fmt.Sprintf("&v=%.12s", r.Sum) }
 
-// listResults returns the results that a query selects, in the order of their names. A file that several shards have left appears once.
+// listResults returns the results that a query selects, in the order of their names. A result that several shards have left appears once.
 // The cluster keeps at most task.MaxFiles for a stage.
 func listResults(v *visit, job task.JobID, query url.Values) []*result {
 	return sortResults(v.get(apitype.ListResults.At(job).Where(query)).Items, job, query)
@@ -64,7 +77,7 @@ func sortResults(list []apitype.ResultView, job task.JobID, query url.Values) []
 	slices.SortFunc(all, func(a, b *result) int {
 		return cmp.Or(strings.Compare(a.order, b.order), strings.Compare(a.Name, b.Name), strings.Compare(a.Stage, b.Stage), a.Shard-b.Shard)
 	})
-	return slices.CompactFunc(all, func(a, b *result) bool { return a.Name == b.Name && a.Sum == b.Sum })
+	return slices.CompactFunc(all, func(a, b *result) bool { return a.Aside == "" && a.Name == b.Name && a.Sum == b.Sum })
 }
 
 // naturalOrder returns a key by which frame9 sorts before frame10: each number begins with its length.
@@ -110,13 +123,22 @@ func galleryOf(v *visit, all, shown []*result, query url.Values) *gallery {
 	return g
 }
 
+// someFiles shows the first few of the files that a query selects. It returns nil if there are none.
+func someFiles(v *visit, job task.JobID, query url.Values) *gallery {
+	all := listResults(v, job, query)
+	return galleryOf(v, all, first(all, fewResults), query)
+}
+
 // resultsQuery returns the parameters by which a URL selects results.
-func (v *visit) resultsQuery() url.Values { return v.params("stage", "shards", "failed", "previous") }
+func (v *visit) resultsQuery() url.Values {
+	return apitype.AsideIn(v.query).Select(v.params("stage", "shards"))
+}
 
 type resultsData struct {
 	Job            apitype.JobView
 	Gallery        *gallery
 	Aside          apitype.Aside
+	Command        string // fetches the files
 	Page, Pages    int
 	Previous, Next string
 	Last           string
@@ -126,6 +148,7 @@ type resultsData struct {
 func jobResults(v *visit) any {
 	query := v.resultsQuery()
 	d := resultsData{Job: v.askedJob(), Aside: apitype.AsideIn(query)}
+	d.Command = getCommand(d.Job.ID, d.Aside)
 	all := listResults(v, d.Job.ID, query)
 	page, err := strconv.Atoi(cmp.Or(v.query.Get("page"), "1"))
 	if err != nil || page < 1 {
@@ -158,7 +181,7 @@ type pictureData struct {
 // onePicture loads the page that shows a result as a large picture, with links to its neighbours.
 func onePicture(v *visit) any {
 	d := pictureData{Job: v.askedJob()}
-	query := v.params("failed", "previous")
+	query := v.resultsQuery()
 	query.Set("stage", v.r.PathValue("stage"))
 	if apitype.AsideIn(query) != "" { // several shards may have different files of one name there
 		query.Set("shards", v.r.PathValue("shard"))

@@ -163,6 +163,8 @@ type frame struct {
 	Theme  string          // "light", "dark", or "" to follow the operating system
 	Here   string          // path and query of this page
 	Data   any
+
+	Retryable map[task.JobID]bool // the jobs of the page's alerts that a retry can help
 }
 
 // Operator reports whether the user may change jobs, schedules, queues and machines.

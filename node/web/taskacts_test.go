@@ -229,6 +229,28 @@ func TestASecondClickOnRunAgainReachesTheLedger(t *testing.T) {
 	onlyChange[apitype.RetryBody](t, started, "/v1/jobs/jtask/retry")
 }
 
+func TestRunAgainWarnsIfTheLeaderDoesNotCountEarlierVersions(t *testing.T) {
+	mustContain(t, post(site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/1/again", nil).Body.String(), "may replace the results")
+}
+
+func TestAJobThatIsStoppingGetsNoRetryButton(t *testing.T) {
+	api := rewriting(`"has_results": true`, `"has_results": true, "stopping": true`)
+	for number, want := range map[string]string{"0": "Stop…", "1": "", "2": ""} {
+		if got := taskButtons(t, api, number); got != want {
+			t.Errorf("task %s has %q, want %q", number, got, want)
+		}
+	}
+	if _, page := visitPage(t, site(api), "/jobs/jtask"); strings.Contains(page, "/jobs/jtask/retry") {
+		t.Error("the job's page offers a retry")
+	}
+}
+
+func TestMoreTimeAfterATimeoutRetriesNoTaskThatHasRunAgain(t *testing.T) {
+	api := &fakeAPI{role: "operator"}
+	form := url.Values{"timeout": {"2h"}, "shown": {"1h"}, "exceeded": {"timeout"}}
+	mustRefuse(t, api, post(site(api), "/jobs/jtask/main/1/time", form), "has run again since")
+}
+
 func TestMoreTimeChangesOnlyTheTimeout(t *testing.T) {
 	api := &fakeAPI{role: "operator"}
 	page := post(site(api), "/jobs/jtask/main/0/time", url.Values{"timeout": {" 2h "}, "shown": {"1h"}}).Body.String()
@@ -241,7 +263,7 @@ func TestMoreTimeChangesOnlyTheTimeout(t *testing.T) {
 }
 
 func TestMoreTimeLeavesOtherStagesAlone(t *testing.T) {
-	data, err := withTimeout(&task.Spec{Stages: []task.StageSpec{{Name: "a", Timeout: task.Hour}, {Name: "b", Timeout: task.Hour}}}, "b", 2*task.Hour)
+	data, err := withLimit(&task.Spec{Stages: []task.StageSpec{{Name: "a", Timeout: task.Hour}, {Name: "b", Timeout: task.Hour}}}, "b", timeoutKey, 2*task.Hour)
 	want, _ := json.Marshal(task.Spec{Stages: []task.StageSpec{{Name: "a", Timeout: task.Hour}, {Name: "b", Timeout: 2 * task.Hour}}})
 	if err != nil || string(data) != string(want) {
 		t.Errorf("got %s (%v)", data, err)

@@ -44,6 +44,45 @@ func addNamed(preview *apitype.RetryPreview, j *fsm.Job, named *fsm.NamedShards)
 	preview.Unfinished = taskGroup(j, named.Stage, named.Unfinished)
 }
 
+// maxPreviousFiles is how many files from before retries the ledger keeps for a job. Above it, it keeps only those of the latest retry.
+const maxPreviousFiles = 5 * task.MaxFiles
+
+// lostPrevious counts the files from before earlier retries whose content a retry deletes. A result replaces such a file of its task and name.
+func lostPrevious(j *fsm.Job, plan *fsm.RetryPlan) int {
+	if len(j.Previous) == 0 {
+		return 0
+	}
+	added := func(stage, shard int) []task.File {
+		if sh := j.Shard(stage, shard); sh != nil && plan.Resets(stage, shard) {
+			return sh.Results()
+		}
+		return nil
+	}
+	var entries, replaced, others int
+	for i, k := range (Selection{}).All(j) {
+		entries += len(added(i, k))
+	}
+	for _, previous := range j.Previous {
+		for _, old := range previous.Files {
+			newer, isReplaced := fsm.FindFile(added(previous.Stage, previous.Shard), old.Name)
+			if !isReplaced {
+				entries++
+			}
+			switch {
+			case old.IsFolder():
+			case !isReplaced:
+				others++
+			case newer.Sum != old.Sum:
+				replaced++
+			}
+		}
+	}
+	if entries > maxPreviousFiles {
+		return replaced + others
+	}
+	return replaced
+}
+
 // addReruns sets StageView.Rerun.
 func addReruns(out *apitype.JobView, j *fsm.Job) {
 	for i := range j.Stages {

@@ -138,7 +138,7 @@ func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Ti
 		return
 	}
 	earlier := e.lastSuccess(j.Spec.Name)
-	if earlier != nil && earlier.Started > 0 {
+	if earlier != nil && earlier.Started > 0 && !hadBreakUntil(earlier, earlier.Ended, earlier.EndedUptime) {
 		out.UsualSeconds = new(float64(earlier.Ended-earlier.Started) / 1000)
 	}
 	if j.State != task.JobRunning || j.Cancelling || j.IsHeld() || len(out.Absent) > 0 {

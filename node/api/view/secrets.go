@@ -48,14 +48,17 @@ func secretsOf(j *fsm.Job) string {
 	return "has secrets"
 }
 
-// ShownTail returns the last lines that the ledger has of a failed attempt, or "" if the caller must not get them. Only a strict job is
-// sure to have run on machines that mask them.
+// ShownTail returns the last lines that the ledger has of a failed attempt, or "" if the caller must not get them.
 func (v *View) ShownTail(j *fsm.Job, tail string) string {
-	if tail != "" && v.Withholds(j) && !j.Spec.IsStrict() {
+	if tail != "" && v.withholdsTails(j) {
 		return ""
 	}
 	return tail
 }
+
+// withholdsTails reports whether the caller must not get a job's stored last lines. Only a strict job is sure to have run on machines that
+// mask them.
+func (v *View) withholdsTails(j *fsm.Job) bool { return v.Withholds(j) && !j.Spec.IsStrict() }
 
 // shownParams returns a copy of the parameters that the caller may see.
 func (v *View) shownParams(params []task.Param) []task.Param {

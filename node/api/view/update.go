@@ -70,6 +70,9 @@ func (v *View) lengthenedTexts(j *fsm.Job, limits task.TimeLimits, attempts []fs
 	ran := func(a fsm.RunningAttempt) task.Millis { return j.Shard(stage, a.Shard).Worked(v.Clock) }
 	hasLongerTimeout := func(a fsm.RunningAttempt) bool { return a.After.Timeout != a.Before.Timeout }
 	hasLongerStall := func(a fsm.RunningAttempt) bool { return a.After.StallTimeout != a.Before.StallTimeout }
+	mayStall := func(a fsm.RunningAttempt) bool {
+		return a.After.StallTimeout > 0 && a.After.StallTimeout == limits.StallTimeout && !hasLongerStall(a)
+	}
 	isAway := func(a fsm.RunningAttempt) bool { return !v.Nodes.At(j.Shard(stage, a.Shard).Node).Online }
 	mayHaveTimedOut := func(a fsm.RunningAttempt) bool { // in a batch, the timeout starts again with each item
 		return hasLongerTimeout(a) && !j.Batched(stage) && ran(a) >= a.Before.Timeout
@@ -85,6 +88,7 @@ func (v *View) lengthenedTexts(j *fsm.Job, limits task.TimeLimits, attempts []fs
 	}
 	say(which(hasLongerTimeout), "What runs now (%s) gets %s.", limitText("timeout", limits.Timeout))
 	say(which(hasLongerStall), "What runs now (%s) gets %s.", limitText("stall_timeout", limits.StallTimeout))
+	say(which(mayStall), "What runs now (%s) still stops after %s without output, progress or a checkpoint (stall_timeout).", duration.Format(limits.StallTimeout))
 	say(which(isAway), "The machine of %s does not answer. The old limit holds there until it is back.")
 	say(which(outlivedUpgrade), "The last upgrade came after the start of %s. What began under lanjobs 0.11.0 or earlier keeps its old limit.")
 	say(which(mayHaveTimedOut), "The old timeout of %s may have passed already. A task that was told to stop is not saved.")

@@ -173,7 +173,7 @@ func (s *Stage) Shard(k int) (why, fix string) {
 		return unusualSuccess(sh), ""
 	case sh.State == task.ShardFailed:
 		how := s.Last(sh)
-		if s.job.Spec.IsExec() || isOverLimit(sh) { // a retry is impossible, or of no use
+		if s.job.Spec.IsExec() || IsOverLimit(sh) { // a retry is impossible, or of no use
 			return apitype.Dead(how), ""
 		}
 		if how != "" {

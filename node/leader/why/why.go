@@ -91,21 +91,21 @@ func lastEndOf(sh *fsm.Shard) string {
 	return history[len(history)-1].Outcome.Full()
 }
 
-// isOverLimit reports whether a shard has failed because it left too many files. A retry would fail in the same way.
-func isOverLimit(sh *fsm.Shard) bool {
+// IsOverLimit reports whether a shard has failed because it left too many files. A retry would fail in the same way.
+func IsOverLimit(sh *fsm.Shard) bool {
 	history := sh.History()
 	return sh.State == task.ShardFailed && len(history) > 0 && task.SaysTooManyFiles(history[len(history)-1].Outcome.Message)
 }
 
-// hasTaskOverLimit reports whether isOverLimit holds for a shard of a stage with results. Such a stage has few enough shards to scan.
-func hasTaskOverLimit(j *fsm.Job) bool {
+// HasTaskOverLimit reports whether IsOverLimit holds for a shard of a stage with results. Such a stage has few enough shards to scan.
+func HasTaskOverLimit(j *fsm.Job) bool {
 	for i := range j.Stages {
 		st := &j.Stages[i]
 		if len(j.Spec.Stages[i].Results) == 0 || st.Counts[task.ShardFailed] == 0 {
 			continue
 		}
 		for k := range st.Len() {
-			if isOverLimit(st.At(k)) {
+			if IsOverLimit(st.At(k)) {
 				return true
 			}
 		}
@@ -120,7 +120,7 @@ func (e *Explainer) stateNote(j *fsm.Job) string {
 	switch {
 	case j.Spec.IsExec() && failed > 0:
 		return lastEndOf(j.Shard(0, 0))
-	case endedWithFailures && failed > 0 && !hasTaskOverLimit(j):
+	case endedWithFailures && failed > 0 && !HasTaskOverLimit(j):
 		return paste.Command("lanjobs retry %s", j.ID)
 	case j.State.Final():
 		return cmp.Or(givenUpNote(j), firstWarning(j))
@@ -212,7 +212,7 @@ func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 	}
 	a := &h[len(h)-1]
 	end := a.Outcome.End
-	if end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults || isOverLimit(sh) { // the messages of these outcomes are complete sentences
+	if end == task.EndNoFile || end == task.EndNoRoom || end == task.EndBadResults || IsOverLimit(sh) { // the messages of these outcomes are complete sentences
 		return ending{how: paste.Stored(a.Outcome.Message)}
 	}
 	name := e.Nodes.NameOf(a.Node)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lanjobs/fsm"
+	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/policy/repair"
 	"lanjobs/task/text/wording"
@@ -68,6 +69,9 @@ func (l *scan) failure(f fsm.FailedJob, j *fsm.Job) problem {
 		p.known = st.isOverdue || l.isTold(st)
 	}
 	fix := fmt.Sprintf("lanjobs logs %s   Run it again: lanjobs retry %[1]s", j.ID)
+	if j.Spec.IsExec() || why.HasTaskOverLimit(j) {
+		fix = fmt.Sprintf("lanjobs logs %s", j.ID)
+	}
 	if al := l.State.Alerts.Find(failedRule, p.subject); al != nil && l.hasOtherSuccess(j) {
 		fix = fmt.Sprintf("A later job has succeeded with other inputs. If that has fixed it: lanjobs alerts ack %s   Otherwise: lanjobs logs %s", al.ID, j.ID)
 		p.changes = true
