@@ -13,7 +13,7 @@ const maxFolds = 100
 
 // listFolds answers GET /v1/folds.
 func (h *jobHandlers) listFolds(_ context.Context, q *request) (*apitype.FoldList, error) {
-	f := readJobFilter(q)
+	f := h.readJobFilter(q)
 	counts := q.flag("counts")
 	after := readJobCursor(q)
 	query := folds.Query{Rows: min(q.page(), maxFolds), ByEnd: q.choice("order", "submitted", "ended") == "ended"}

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/text/unicode/norm"
@@ -24,16 +23,22 @@ import (
 type jobFilter struct {
 	states      []string
 	queue, name string
-	part        string // lower-case text to find in the name, id, labels or submitter
+	part        phrase     // the parameter q
+	search      *jobSearch // nil if there is none
 	labels      []task.Requirement
 	dead        bool
 	since       time.Time // only jobs submitted at or after this time match
 	until       time.Time // only jobs submitted before this time match
 }
 
-func readJobFilter(q *request) jobFilter {
+// readJobFilter parses the filter of a request. The ledger must not be locked.
+func (l ledgerAccess) readJobFilter(q *request) jobFilter {
+	search := newJobSearch(q.query.Get("search"), q.view.Commands)
+	if search != nil {
+		search.readSpecs(l)
+	}
 	return jobFilter{
-		queue: q.query.Get("queue"), name: names.Normal(q.query.Get("name")), part: strings.ToLower(q.query.Get("q")),
+		queue: q.query.Get("queue"), name: names.Normal(q.query.Get("name")), part: phraseOf(q.query.Get("q")), search: search,
 		states: q.list("state", task.Strings(task.JobStates)),
 		labels: q.labels(), dead: q.flag("dead"), since: q.moment("since"), until: q.moment("until"),
 	}
@@ -90,21 +95,10 @@ func matchLabels(rs []task.Requirement, labels []task.KV) bool {
 	return true
 }
 
-// found reports whether the search text occurs in the job's name, id, label values or submitter, or equals a label's NAME=VALUE.
-// It ignores case, and which of its two Unicode spellings ü has.
+// found reports whether a job has the texts of q and search.
 func (f *jobFilter) found(j *fsm.Job) bool {
-	if f.part == "" {
-		return true
-	}
-	part := norm.NFC.String(f.part)
-	has := func(text string) bool {
-		text = strings.ToLower(text)
-		return strings.Contains(text, f.part) || strings.Contains(norm.NFC.String(text), part)
-	}
-	inLabel := func(kv task.KV) bool {
-		return has(kv.Value) || strings.EqualFold(norm.NFC.String(kv.Name+"="+kv.Value), part)
-	}
-	return has(j.Spec.Name) || has(string(j.ID)) || has(j.By) || slices.ContainsFunc(j.Spec.ShownLabels(), inLabel)
+	hasPart := f.part == phrase{} || f.part.describes(j)
+	return hasPart && (f.search == nil || f.search.finds(j))
 }
 
 func (f *jobFilter) match(j *fsm.Job) bool {
@@ -150,7 +144,7 @@ func (c jobCursor) passed(jobs *fsm.Jobs) func(*fsm.Job) bool {
 // list answers GET /v1/jobs, newest first. A page ends when it is full, when its jobs are large, or after maxScannedJobs jobs that do not match,
 // so that a rare filter does not lock the ledger for long.
 func (h *jobHandlers) list(_ context.Context, q *request) (*apitype.JobList, error) {
-	f := readJobFilter(q)
+	f := h.readJobFilter(q)
 	limit := q.page()
 	counts := q.flag("counts")
 	after := readJobCursor(q)
@@ -195,7 +189,7 @@ func (f jobFilter) count(s *fsm.State) (jobs map[task.JobState]int, dead int) {
 
 // listDead answers GET /v1/dead: the failed shards, grouped by stage and error.
 func (h *jobHandlers) listDead(_ context.Context, q *request) (*apitype.List[apitype.DeadGroup], error) {
-	f, limit := readJobFilter(q), q.page()
+	f, limit := h.readJobFilter(q), q.page()
 	f.dead = true
 	inTurns := q.flag("turns")
 	return h.look(q, func(v *view.View) (*apitype.List[apitype.DeadGroup], error) {

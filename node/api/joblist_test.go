@@ -21,7 +21,7 @@ func TestJobFiltersMatchBothSpellings(t *testing.T) {
 				{"q", typed, true}, {"q", "city=" + typed, true}, {"label", "city=" + typed, true}, {"label", "city!=" + typed, false}, {"q", "Munchen", false},
 			} {
 				q := &request{query: url.Values{c.parameter: {c.value}}}
-				filter := readJobFilter(q)
+				filter := ledgerAccess{}.readJobFilter(q)
 				if q.err != nil || filter.match(job) != c.matches {
 					t.Errorf("%s=%+q matches %+q: %t, %v", c.parameter, c.value, stored, !c.matches, q.err)
 				}

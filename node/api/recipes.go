@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"lanjobs/fsm"
@@ -12,6 +13,7 @@ import (
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"
+	"lanjobs/task/text/wording"
 	"lanjobs/transport"
 )
 
@@ -58,16 +60,38 @@ func (h *wholeJobHandlers) follow(ctx context.Context, q *request, posted *form.
 }
 
 // promise keeps the files that a job takes over from an earlier one from being cleaned up. It returns an error if some are gone already.
-func (h *fileHandlers) promise(ctx context.Context, files []task.File) error {
+func (h *fileHandlers) promise(ctx context.Context, params []task.Param, files []task.File) error {
 	if len(files) == 0 {
 		return nil
 	}
 	names, _ := h.locate(ctx, transport.HaveRequest{Sums: task.Sums(files), Promise: true})
 	if gone := slices.DeleteFunc(files, func(f task.File) bool { return len(names[f.Sum]) > 0 }); len(gone) > 0 {
-		shown := task.Map(gone, func(f task.File) task.File { return task.File{Name: task.WithoutParamsDir(f.Name)} })
-		return task.NewProblem(task.ErrConflict, "no machine that answers still has "+task.ShowFiles(shown)+" of the earlier job; nothing was submitted.", "Send the files again.")
+		return goneError(params, gone)
 	}
 	return nil
+}
+
+// goneError names the files that an earlier job no longer has. It has a diagnostic for each field of a form that must send some again.
+func goneError(params []task.Param, gone []task.File) error {
+	say := func(files []task.File) string {
+		shown := task.Map(files, func(f task.File) string { return task.ShowFile(task.WithoutParamsDir(f.Name)) })
+		return "no machine that answers still has " + wording.FirstFew(shown, 10, ", ") + " of the earlier job"
+	}
+	slices.SortFunc(gone, task.ByName)
+	gone = slices.CompactFunc(gone, func(a, b task.File) bool { return a.Name == b.Name }) // several stages may have one file
+	byPath := map[string][]task.File{}
+	for _, f := range gone {
+		path := "files"
+		if i := slices.IndexFunc(params, func(p task.Param) bool { return p.Has(f.Name) }); i >= 0 {
+			path = task.ParamField + params[i].Name
+		}
+		byPath[path] = append(byPath[path], f)
+	}
+	p := task.NewProblem(task.ErrConflict, say(gone)+"; nothing was submitted.", "Send the files again.")
+	for _, path := range slices.Sorted(maps.Keys(byPath)) {
+		p.Diagnostics = append(p.Diagnostics, task.Diagnostic{Path: path, Message: say(byPath[path]), Suggestion: "send the files again"})
+	}
+	return p
 }
 
 // withValues returns the job of a schedule with other values for its parameters.

@@ -162,3 +162,27 @@ func TestAnEarlierJobWithAKeyDoesNotRunAgain(t *testing.T) {
 		t.Errorf("%s runs again as %s", first, again)
 	}
 }
+
+func TestAFolderOfVideosRunsAgain(t *testing.T) {
+	c := newCluster(t)
+	c.withStore(1 << 30)
+	id, first := c.postValues(value("recipe", "video"), field{"param.input", "Trip/a.mov", "a"}, field{"param.input", "Trip/b/b.mov", "b"}, value("param.crf", "30"))
+	_, again := c.postValues(value("from", string(id)), value("param.output", "Tiny"), value("param.resolution", ""))
+	sameFiles := slices.Equal(task.Sums(again.AllFiles()), task.Sums(first.AllFiles())) && len(again.AllFiles()) == 2
+	if values := task.ShowParams(again.Params); !sameFiles || !strings.Contains(values, "crf=30") || again.Stages[0].Results[0] != "Tiny/**" {
+		t.Errorf("got %v with %s and the results %q, want both videos, crf=30 and Tiny/**", again.AllFiles(), values, again.Stages[0].Results)
+	}
+	from := `{"from": "` + string(id) + `", "params": `
+	c.ask("POST", "/v1/jobs", from+`{"exclude": "b"}}`).problem(400, "invalid", "send the folder again")
+	c.withStore(1 << 30) // an empty one
+	if p := c.ask("POST", "/v1/jobs", from+`{"crf": 20}}`).problem(409, "conflict", "Trip/a.mov, Trip/b/b.mov"); p.Diagnostics[0].Path != "param.input" {
+		t.Errorf("got %+v, want an error at param.input", p.Diagnostics)
+	}
+
+	library, _ := recipe.NewLibrary("Trip", map[string]string{}, nil)
+	offered := library.Job([]recipe.Video{{Name: "Trip/a.mov", Mode: 0o644, Size: 5}}) // as lanjobs run submits it
+	offered.Home.Node = "n1"
+	offered.Home.Offer = "o1"
+	unsent := c.submitSpec(offered)
+	c.ask("POST", "/v1/jobs", `{"from": "`+string(unsent)+`", "params": {"crf": 20}}`).problem(400, "invalid", "has not stored the videos")
+}

@@ -70,7 +70,7 @@ func TestParameters(t *testing.T) {
 	c.submit("name: hello\nrun: echo\n")
 	for path, words := range map[string]string{
 		"/v1/jobs?stat=running":                                     `the parameter "stat" is not known here | Did you mean "state"?`,
-		"/v1/jobs?zzzzzzz=1":                                        "Valid parameters: counts, q, state, queue, name",
+		"/v1/jobs?zzzzzzz=1":                                        "Valid parameters: counts, q, search, state, queue, name",
 		"/v1/jobs?state=runing":                                     `state "runing" is not known | one of pending`,
 		"/v1/jobs?limit=-1":                                         `limit "-1" is not a number`,
 		"/v1/jobs?limit=x":                                          `limit "x" is not a number`,

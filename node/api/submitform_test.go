@@ -100,7 +100,7 @@ func TestFormWithSmallFiles(t *testing.T) {
 	if want := []string{`lib/a "é".py 644 a`, "lib/b 700 ./lib/b", "lib/c 600 ./lib/b", "run.sh 755 #!/bin/sh\n"}; !slices.Equal(got, want) {
 		t.Errorf("files %q", got)
 	}
-	if items := spec.Stages[0].Items; !slices.Equal(items, []string{"one", "two"}) || !strings.Contains(r.Note, "does not use notes") || len(stored()) > 0 {
+	if items := spec.Stages[0].Items; !slices.Equal(items, []string{"one", "two"}) || !strings.Contains(r.Note, "does not name them: notes") || len(stored()) > 0 {
 		t.Errorf("items %q, note %q, stored %q", items, r.Note, stored())
 	}
 }

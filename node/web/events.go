@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -16,9 +17,14 @@ import (
 )
 
 type eventsData struct {
-	Filter url.Values
-	Events []namedEvent
+	Filter  url.Values
+	Events  []namedEvent
+	IsCut   bool          // older events match too
+	Unknown *task.Problem // says that the filter's machine or job does not exist, if no event matches
 }
+
+// eventsPerPage is how many events the page shows.
+const eventsPerPage = 100
 
 // namedEvent is an event with the item of the shard that it is about, if that is known.
 type namedEvent struct {
@@ -27,9 +33,37 @@ type namedEvent struct {
 }
 
 func events(v *visit) any {
-	query := v.params("kind", "job", "node")
-	query.Set("tail", "100")
-	return eventsData{query, v.events(query.Clone())}
+	d := eventsData{Filter: v.eventFilter()}
+	query := d.Filter.Clone()
+	query.Set("tail", strconv.Itoa(eventsPerPage+1))
+	found := v.events(query)
+	d.Events = found[:min(len(found), eventsPerPage)]
+	d.IsCut = len(found) > eventsPerPage
+	if len(found) == 0 { // events outlive their machines and jobs
+		job, _ := task.ParseRef(d.Filter.Get("job")) // the API has refused a bad one
+		d.Unknown = cmp.Or(v.notFound(apitype.GetNode, d.Filter.Get("node")), v.notFound(apitype.GetJob, job.Job))
+	}
+	return d
+}
+
+// eventFilter returns the filter that was typed, without its spaces.
+func (v *visit) eventFilter() url.Values {
+	kinds := strings.Fields(strings.ReplaceAll(v.query.Get("kind"), ",", " "))
+	v.query.Set("kind", strings.Join(kinds, ","))
+	v.query.Set("job", strings.TrimSpace(v.query.Get("job")))
+	v.query.Set("node", strings.TrimSpace(v.query.Get("node")))
+	return v.params("kind", "job", "node")
+}
+
+// notFound returns the API's error if it does not know a name, and otherwise nil.
+func (v *visit) notFound[R any](get apitype.Endpoint[apitype.None, R], name string) *task.Problem {
+	if name == "" {
+		return nil
+	}
+	if _, err := v.api.Call(v.r.Context(), get.At(name)); errors.Is(err, task.ErrNotFound) {
+		return task.Explain(err)
+	}
+	return nil
 }
 
 // defaultEventKinds returns the kinds of events that pages show by default. It omits lease renewals and checkpoints, which are too frequent.
@@ -58,7 +92,7 @@ func (v *visit) events(query url.Values) []namedEvent {
 
 // downloadEvents sends all events of a filter as JSON Lines.
 func downloadEvents(v *visit) {
-	for query := v.params("kind", "job", "node"); ; {
+	for query := v.eventFilter(); ; {
 		list := v.get(apitype.ListRawEvents.Where(query))
 		if v.err != nil && query.Has("after") {
 			v.abortDownload(v.err)

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -56,11 +57,13 @@ var jobActs = []struct{ act, states, label string }{
 }
 
 func jobList(v *visit) any {
-	d, filter := jobsData{Query: v.query.Get("q"), State: v.query.Get("state")}, v.params("q", "name", "queue", "label", "since")
+	d := jobsData{Query: strings.TrimSpace(v.query.Get("q")), State: v.query.Get("state")}
+	filter := v.params("name", "queue", "label", "since")
 	for _, name := range slices.Sorted(maps.Keys(filter)) {
-		if name != "q" {
-			d.Kept = append(d.Kept, task.KV{Name: name, Value: filter.Get(name)})
-		}
+		d.Kept = append(d.Kept, task.KV{Name: name, Value: filter.Get(name)})
+	}
+	if d.Query != "" {
+		filter.Set("search", d.Query)
 	}
 	query := v.params("state", "after")
 	maps.Copy(query, filter)
@@ -70,6 +73,11 @@ func jobList(v *visit) any {
 		query.Del("state")
 	}
 	jobs := v.listJobs(query)
+	if d.Query != "" && errors.Is(v.err, task.ErrInvalid) { // a leader before 0.14.0 knows only q, which finds less
+		v.err = nil
+		filter, query = searchAsQ(filter), searchAsQ(query)
+		jobs = v.listJobs(query)
+	}
 	d.count(&jobs.JobList, filter)
 	if d.ShowsFailedShards() {
 		v.Title = "Failed tasks"
@@ -94,6 +102,16 @@ func jobList(v *visit) any {
 		d.Older = "/jobs?" + v.query.Encode()
 	}
 	return d
+}
+
+// searchAsQ returns a query with the parameter q in place of search. The addresses of pages have that name.
+func searchAsQ(query url.Values) url.Values {
+	query = query.Clone()
+	if query.Has("search") {
+		query.Set("q", query.Get("search"))
+		query.Del("search")
+	}
+	return query
 }
 
 // listJobs gets a folded list of jobs. The list of one name has each job.
@@ -134,7 +152,7 @@ func (d jobsData) ShowsFailedShards() bool { return d.State == failedShardsState
 // count builds the tabs and the bulk action buttons. Each button sends the number of jobs shown, and the API refuses the action if clearly
 // more match by then.
 func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
-	link := func(path, state string) string {
+	link := func(path string, filter url.Values, state string) string {
 		query := maps.Clone(filter)
 		if state != "" {
 			query.Set("state", state)
@@ -150,15 +168,15 @@ func (d *jobsData) count(jobs *apitype.JobList, filter url.Values) {
 		return n
 	}
 	for _, t := range jobTabs {
-		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", t.states), sum(t.states, ""), t.states == d.State})
+		d.Tabs = append(d.Tabs, tab{t.name, link("/jobs", searchAsQ(filter), t.states), sum(t.states, ""), t.states == d.State})
 	}
-	d.Tabs = append(d.Tabs, tab{"failed tasks", link("/jobs", failedShardsState), jobs.DeadShards, d.ShowsFailedShards()})
+	d.Tabs = append(d.Tabs, tab{"failed tasks", link("/jobs", searchAsQ(filter), failedShardsState), jobs.DeadShards, d.ShowsFailedShards()})
 	d.Tabs = slices.DeleteFunc(d.Tabs, func(t tab) bool { return t.Count == 0 && !t.Here && t.Name != "all" })
 	paused := slices.ContainsFunc(jobs.Items, func(j apitype.JobView) bool { return j.Paused })
 	for _, a := range jobActs {
 		if n := sum(a.states, d.State); n > 1 && (a.act != "resume" || paused) {
 			states := slices.DeleteFunc(strings.Split(a.states, ","), func(state string) bool { return !has(d.State, state) })
-			d.Acts = append(d.Acts, button{link("/jobs/"+a.act, strings.Join(states, ",")) + "&expect=" + strconv.Itoa(n), fmt.Sprintf(a.label, n), a.act == "cancel"})
+			d.Acts = append(d.Acts, button{link("/jobs/"+a.act, filter, strings.Join(states, ",")) + "&expect=" + strconv.Itoa(n), fmt.Sprintf(a.label, n), a.act == "cancel"})
 		}
 	}
 }
@@ -185,7 +203,7 @@ const failuresPerPage = 40
 func (d *jobsData) loadFailures(v *visit, filter url.Values, total int) {
 	newest := apitype.ListDead.Where(filter).Set("limit", strconv.Itoa(failuresPerPage))
 	groups := v.get(newest).Items
-	isSearch := filter.Has("q") || filter.Has("name")
+	isSearch := d.Query != "" || filter.Has("name")
 	if len(groups) >= failuresPerPage && !isSearch {
 		groups = v.get(newest.Set("turns", "1")).Items
 	}

@@ -2,7 +2,9 @@ package web
 
 import (
 	"cmp"
+	"errors"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -21,6 +23,8 @@ const (
 	fieldJob     = "job"
 	fieldRecipe  = "recipe"
 	fieldFrom    = "from"
+
+	fieldWithoutKey = "without_key"
 )
 
 const firstJob = `name: hello
@@ -37,6 +41,11 @@ type jobForm struct {
 	Text        string
 	Description string
 	Fields      []*formField
+	Resend      string // names the files of the job whose file is edited, which the new job does not get
+
+	convertsVideo bool
+	keptVideo     string // the one video of the earlier job
+	hasFiles      bool   // the earlier job got files
 
 	Recipes []apitype.RecipeView // offered above the editor
 	Earlier []apitype.JobView    // the same
@@ -48,6 +57,13 @@ type jobForm struct {
 
 // Editor reports whether the person writes the job file.
 func (f *jobForm) Editor() bool { return f.Recipe == "" && f.From == nil }
+
+// TakesFiles reports whether the form has fields for the files that the job file names. An earlier job needs them if its own are gone.
+func (f *jobForm) TakesFiles() bool {
+	isAboutFiles := func(d task.Diagnostic) bool { return d.Path == "files" || strings.Contains(d.Path, "shards") }
+	lacksFiles := f.From != nil && f.Problem != nil && slices.ContainsFunc(f.Problem.Diagnostics, isAboutFiles)
+	return f.Editor() || lacksFiles
+}
 
 // Shape changes when the form gets other fields. As long as it does not, submit.js keeps the chosen files.
 func (f *jobForm) Shape() string {
@@ -121,24 +137,79 @@ func (v *visit) needOperator() {
 func newJob(v *visit) any {
 	v.needOperator()
 	values := v.params(fieldRecipe, fieldFrom)
-	edit := v.query.Get("edit")
-	switch {
-	case edit != "":
-		values = url.Values{fieldJob: {jobFile(v, edit)}}
-	case len(values) == 0:
+	if job := v.query.Get("edit"); job != "" {
+		return v.editJob(job)
+	}
+	if len(values) == 0 {
 		values.Set(fieldJob, firstJob)
 	}
 	f := v.loadForm(values)
-	if edit == "" && f.Editor() {
+	switch {
+	case f.Editor():
 		f.loadOffers(v)
+	case f.hasFiles && v.err == nil:
+		f.checkKeptFiles(v)
 	}
 	return f
+}
+
+// editJob returns the editor with the job file and the values of an earlier job.
+func (v *visit) editJob(job string) *jobForm {
+	spec := v.get(apitype.GetJobSpec.At(job).Set("no_items", "1"))
+	values := url.Values{fieldJob: {jobFile(v, job)}}
+	for _, p := range spec.Params {
+		if p.Given && !p.Type.Sent() {
+			values.Set(task.ParamField+p.Name, p.Value)
+		}
+	}
+	f := v.loadForm(values)
+	f.Resend = wording.FirstFew(sentNames(&spec), 20, ", ")
+	return f
+}
+
+// sentNames returns the files and folders that were sent with a job, without the files inside these folders.
+func sentNames(spec *task.Spec) []string {
+	list := origin.ListIn(origin.Of(spec).File())
+	sent := append(task.Map(spec.AllFiles(), func(f task.File) string { return f.Name }), list.Lines, list.CSV)
+	for _, p := range spec.Params {
+		if p.Type.Sent() { // a list is read, and is not among the files
+			sent = append(sent, p.Value)
+		}
+	}
+	sent = slices.DeleteFunc(sent, func(name string) bool { return name == "" || strings.Contains(name, task.ParamPrefix) })
+	for i, name := range sent {
+		sent[i], _, _ = strings.Cut(task.WithoutParamsDir(path.Clean(name)), "/")
+	}
+	slices.Sort(sent)
+	return slices.Compact(sent)
+}
+
+// checkKeptFiles checks the form of an earlier job as it opens, so that it promises no files that are gone.
+func (f *jobForm) checkKeptFiles(v *visit) {
+	values := url.Values{fieldFrom: {string(f.From.ID)}}
+	if f.HasKey {
+		values.Set(fieldWithoutKey, "1")
+	}
+	for _, p := range f.Fields {
+		if !p.IsUpload() {
+			values.Set(task.ParamField+p.Name, p.Value)
+		}
+	}
+	refusal, _ := (&formReader{values: values}).relay(nil, func(body *apitype.Raw) error { // a form without files cannot break off
+		_, err := v.api.Call(v.r.Context(), apitype.SubmitForm.Set("dry_run", "1").With(body))
+		return err
+	})
+	if p, explained := errors.AsType[*task.Problem](refusal); explained && len(p.Diagnostics) > 0 {
+		f.blame(p, false)
+		f.Problem.Detail = "This job cannot run again as it is."
+	}
 }
 
 // loadForm returns the form that has some values in its fields.
 func (v *visit) loadForm(values url.Values) *jobForm {
 	f := &jobForm{Recipe: values.Get(fieldRecipe), Text: values.Get(fieldJob)}
 	isVideo := f.Recipe == recipe.VideoName
+	f.convertsVideo = isVideo || f.Recipe == "film"
 	var view apitype.RecipeView
 	switch from := values.Get(fieldFrom); {
 	case f.Recipe != "":
@@ -149,6 +220,12 @@ func (v *visit) loadForm(values url.Values) *jobForm {
 		spec := v.get(apitype.GetJobSpec.At(f.From.ID).Set("no_items", "1"))
 		written := origin.Of(&spec)
 		isVideo = recipe.TakesFolder([]byte(written.File()))
+		_, f.convertsVideo = recipe.LookOfJob(&spec)
+		if !recipe.IsLibrary(&spec) {
+			input, _ := task.Lookup(task.ParamVars(spec.Params))(task.ParamVar(recipe.Input))
+			f.keptVideo = path.Base(input)
+		}
+		f.hasFiles = len(sentNames(&spec)) > 0
 		f.Editable = written.File() != "" && !written.IsTyped()
 		f.HasKey = f.From.Key != "" || strings.Contains(written.File(), "idempotency_key")
 		v.Title = "New job like " + f.From.Name
@@ -157,11 +234,13 @@ func (v *visit) loadForm(values url.Values) *jobForm {
 		}
 	default:
 		view.Params = jobfile.ParamDefs([]byte(f.Text))
+		isVideo = recipe.TakesFolder([]byte(f.Text))
+		f.convertsVideo = isVideo
 	}
 	f.Description = view.Description
 	for _, def := range view.Params {
 		p := &formField{ParamDef: def}
-		if i := slices.IndexFunc(view.Values, func(old task.Param) bool { return old.Name == def.Name && old.Type == def.Type && old.Given }); i >= 0 {
+		if i := slices.IndexFunc(view.Values, func(old task.Param) bool { return old.Name == def.Name && old.Given }); i >= 0 {
 			p.Value = view.Values[i].Shown()
 		}
 		typed, isTyped := values[task.ParamField+def.Name]

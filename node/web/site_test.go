@@ -342,7 +342,7 @@ func TestActsOnAllJobsOfAList(t *testing.T) {
 		t.Fatal("there is no button to cancel all")
 	}
 	post(h, html.UnescapeString(action[1]), nil)
-	if want := []string{"POST /v1/jobs/cancel?expect=3&q=film&state=running"}; !slices.Equal(api.asked, want) {
+	if want := []string{"POST /v1/jobs/cancel?expect=3&search=film&state=running"}; !slices.Equal(api.asked, want) {
 		t.Errorf("the button asks %q, want %q", api.asked, want)
 	}
 }

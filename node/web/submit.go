@@ -16,6 +16,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/recipe"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 )
@@ -36,8 +37,8 @@ func IsTransfer(r *http.Request) bool {
 	return isDownload || isUpload
 }
 
-// submit passes the form for a new job on to the API. With check=all it only checks the job. With check=values the files are empty
-// stand-ins: submit.js asks this before a long upload.
+// submit passes the form for a new job on to the API. With check=all it only checks the job. With check=values large files are
+// empty stand-ins: submit.js asks this before it submits.
 func submit(v *visit) {
 	v.loadFrame("New job")
 	v.needOperator()
@@ -48,7 +49,7 @@ func submit(v *visit) {
 	if check != "" {
 		query.Set("dry_run", "1")
 	}
-	values, reply, refusal := v.relayForm(query)
+	posted, reply, refusal := v.relayForm(query)
 	if v.err != nil {
 		return
 	}
@@ -56,9 +57,12 @@ func submit(v *visit) {
 		http.Redirect(v.w, v.r, submittedLink(reply), http.StatusSeeOther)
 		return
 	}
-	f := v.loadForm(values) // the person keeps what was typed
+	f := v.loadForm(posted.values) // the person keeps what was typed
 	if refusal != nil {
-		f.blame(task.Explain(refusal), check == "values")
+		f.blame(task.Explain(refusal), check == "values" && !errors.Is(refusal, task.ErrConflict)) // no stand-in causes a conflict
+	}
+	if f.Problem == nil && check != "" {
+		f.checkSaveAs(posted)
 	}
 	switch {
 	case f.Problem != nil:
@@ -83,9 +87,9 @@ func submittedLink(reply *apitype.SubmitReply) string {
 	return "/jobs/" + string(reply.ID)
 }
 
-// relayForm posts the browser's form to the API while it arrives. It returns the form's text fields, and the API's reply or error. If the form
+// relayForm posts the browser's form to the API while it arrives. It returns what the form had, and the API's reply or error. If the form
 // itself breaks off, it records that in v.err; the API then gets no end of the form, and keeps nothing.
-func (v *visit) relayForm(query url.Values) (values url.Values, reply *apitype.SubmitReply, refusal error) {
+func (v *visit) relayForm(query url.Values) (in *formReader, reply *apitype.SubmitReply, refusal error) {
 	kind, params, _ := mime.ParseMediaType(v.r.Header.Get("Content-Type"))
 	if kind != "multipart/form-data" {
 		v.err = task.NewProblem(task.ErrInvalid, "This form is from another version of lanjobs.", "Copy what you have typed, and load the page again.")
@@ -93,7 +97,8 @@ func (v *visit) relayForm(query url.Values) (values url.Values, reply *apitype.S
 	}
 	control := http.NewResponseController(v.w) // the server's limits are meant for pages; not every writer has them
 	_, _ = control.SetReadDeadline(time.Time{}), control.SetWriteDeadline(time.Time{})
-	in := &formReader{parts: multipart.NewReader(bufio.NewReaderSize(watchedBody{v}, uploadBuffer), params["boundary"]), values: url.Values{}}
+	parts := multipart.NewReader(bufio.NewReaderSize(watchedBody{v}, uploadBuffer), params["boundary"])
+	in = &formReader{parts: parts, values: url.Values{}, hasEncodedNames: v.query.Get("names") == "encoded"}
 	file, err := in.nextFile(nil)
 	job, form := apitype.SubmitJob.Where(query), apitype.SubmitForm.Where(query)
 	job.ID, form.ID = task.RequestID(in.id), task.RequestID(in.id)
@@ -111,7 +116,7 @@ func (v *visit) relayForm(query url.Values) (values url.Values, reply *apitype.S
 		err = task.NewProblem(task.ErrInvalid, fmt.Sprintf("The form arrived incomplete (%v). Nothing was submitted.", err), "Try again.")
 	}
 	v.err = err
-	return in.values, reply, refusal
+	return in, reply, refusal
 }
 
 // watchedBody reads the body of a request, and fails if nothing arrives for uploadStall. Time spent waiting for the API does not count.
@@ -134,6 +139,10 @@ type formReader struct {
 	values url.Values
 	id     string // the request id, which is the first field
 	size   int64  // of the text fields so far
+	input  string // the name of the last file for the parameter recipe.Input
+
+	// hasEncodedNames means that submit.js has percent-encoded the names of the files. A browser sends both " and %22 as %22.
+	hasEncodedNames bool
 }
 
 var errLongForm = task.NewProblem(task.ErrTooLarge, "This form has too much text for the page.", "Submit the job with: "+paste.Command("lanjobs submit FILE"))
@@ -190,7 +199,7 @@ func (f *formReader) relay(file *multipart.Part, post func(*apitype.Raw) error) 
 }
 
 // copyTo writes the form to out, whose writes must not fail.
-func (f *formReader) copyTo(out *multipart.Writer, file *multipart.Part) (err error) {
+func (f *formReader) copyTo(out *multipart.Writer, file *multipart.Part) error {
 	writeText := func(name, value string) { _ = out.WriteField(name, value) }
 	for name, values := range f.values {
 		for _, value := range values {
@@ -199,7 +208,11 @@ func (f *formReader) copyTo(out *multipart.Writer, file *multipart.Part) (err er
 	}
 	chunk := make([]byte, uploadBuffer)
 	for file != nil {
-		content, _ := out.CreatePart(textproto.MIMEHeader{"Content-Disposition": file.Header["Content-Disposition"]})
+		disposition, err := f.dispositionOf(file)
+		if err != nil {
+			return err
+		}
+		content, _ := out.CreatePart(textproto.MIMEHeader{"Content-Disposition": {disposition}})
 		if _, err := io.CopyBuffer(content, file, chunk); err != nil {
 			return err
 		}
@@ -208,6 +221,20 @@ func (f *formReader) copyTo(out *multipart.Writer, file *multipart.Part) (err er
 		}
 	}
 	return out.Close()
+}
+
+// dispositionOf returns the header of a file for the API. Package form explains the parameters optional and exact.
+func (f *formReader) dispositionOf(file *multipart.Part) (_ string, err error) {
+	_, browsers, _ := mime.ParseMediaType(file.Header.Get("Content-Disposition"))
+	params := map[string]string{"name": file.FormName(), "filename": browsers["filename"], "optional": "1"}
+	if f.hasEncodedNames {
+		params["exact"] = "1"
+		params["filename"], err = url.PathUnescape(params["filename"])
+	}
+	if file.FormName() == task.ParamField+recipe.Input {
+		f.input = params["filename"]
+	}
+	return mime.FormatMediaType("form-data", params), err
 }
 
 // lenientWriter drops what its writer no longer takes.

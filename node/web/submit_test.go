@@ -64,7 +64,7 @@ func TestTheFormReachesTheAPI(t *testing.T) {
 		}
 		file := r.MultipartForm.File["param.fonts"][0]
 		got := fmt.Sprint(r.Header.Get(transport.HeaderRequestID), r.MultipartForm.Value, len(r.MultipartForm.File), file.Header, file.Size)
-		if want := "r1map[param.title:[two\nlines] recipe:[film]] 1 map[Content-Disposition:[form-data; name=\"param.fonts\"; filename=\"fonts/a%22.ttf\"]] 4"; got != want {
+		if want := "r1map[param.title:[two\nlines] recipe:[film]] 1 map[Content-Disposition:[form-data; filename=\"fonts/a%22.ttf\"; name=param.fonts; optional=1]] 4"; got != want {
 			t.Errorf("the API got %s", got)
 		}
 		_, _ = io.WriteString(w, `{"id":"j1"}`)

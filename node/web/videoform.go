@@ -1,7 +1,9 @@
 package web
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/recipe"
@@ -41,6 +43,18 @@ func (f *jobForm) useVideoWords() {
 		case recipe.Output:
 			p.Default = "the same name, with -small"
 		}
+	}
+}
+
+// checkSaveAs refuses a name under which one video cannot be saved. The API takes it, and the job would fail after the upload.
+func (f *jobForm) checkSaveAs(posted *formReader) {
+	const field = task.ParamField + recipe.Output
+	input := cmp.Or(posted.input, f.keptVideo)
+	output := posted.values.Get(field)
+	isOneVideo := f.convertsVideo && input != "" && !strings.Contains(input, "/")
+	if isOneVideo && output != "" && !recipe.CanSaveAs(input, output) {
+		wrong := task.Diagnostic{Path: field, Message: "The name must end with .mp4, .mov, .mkv or .ts."}
+		f.blame(&task.Problem{Diagnostics: []task.Diagnostic{wrong}}, false)
 	}
 }
 

@@ -1,9 +1,9 @@
 # The Makefile includes this file. README.md says what each benchmark measures.
 
 ##@ Benchmarks
-.PHONY: compare bench bench-readme bench-files bench-small-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu bench-survey screenshots
+.PHONY: compare bench bench-readme bench-files bench-small-files bench-rows bench-film bench-pipe bench-clips bench-sync bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-unequal bench-paths bench-cpu bench-survey bench-jobs screenshots
 
-compare bench bench-readme bench-small-files bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-survey: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
+compare bench bench-readme bench-small-files bench-log bench-messages bench-checkpoints bench-checkpoint-every bench-sweep bench-make bench-ps bench-survey bench-jobs: export LANJOBS_BENCH_PROGRAM = $(CURDIR)/bin/lanjobs
 compare: build ## lanjobs beside xargs, GNU parallel, gearman and celery (Linux; some rates: ROWS=file,ordered TURNS=9)
 	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_TURNS=$(TURNS) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestCompare$$'
 
@@ -57,6 +57,9 @@ bench-ps: build ## ps -o wide for 500 running tasks on 20 nodes (Linux)
 
 bench-survey: build ## each command, route and page beside its plain way, on a new node and after a month (Linux; needs curl, rsync and zip; some rows: ROWS=logs,page-job; larger inputs: SCALE=10)
 	LANJOBS_BENCH_ROWS=$(ROWS) LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestSurvey$$' -timeout 1h
+
+bench-jobs: build ## the dashboard's list of 10,000 jobs, and its search (Linux; needs curl)
+	$(GO) test -C cli/tests/bench -vet=off -tags bench -run '^TestJobList$$'
 
 bench-unequal: ## machines of different speed (as root; needs ffmpeg and parallel; a part: RUN=scenes, film/three or link; less work: SCALE=0.1)
 	LANJOBS_BENCH_SCALE=$(SCALE) $(GO) test -C cli/tests/bench -vet=off -tags bench -run 'TestUnequal/$(RUN)' -parallel 5 -timeout 1h

@@ -19,8 +19,10 @@ import (
 	"lanjobs/transport"
 )
 
-func (b *bench) spec(text string) json.RawMessage {
-	spec, diags := jobfile.Load("bench.yaml", []byte(text), jobfile.Options{})
+func (b *bench) spec(text string) json.RawMessage { return b.specWith(text, jobfile.Options{}) }
+
+func (b *bench) specWith(text string, options jobfile.Options) json.RawMessage {
+	spec, diags := jobfile.Load("bench.yaml", []byte(text), options)
 	if len(diags) > 0 {
 		b.t.Fatal(jobfile.Render("bench.yaml", diags))
 	}
@@ -58,12 +60,17 @@ func (b *bench) singleJobs(c *benchCluster, jobs int) float64 {
 
 // manyJobs measures finished one-shard jobs per second, with many jobs in each request.
 func (b *bench) manyJobs(c *benchCluster, jobs int) float64 {
+	spec := b.spec("name: single\ncommand: [\"true\"]\n")
+	return b.submitEach(c.leader(), jobs, func(int) json.RawMessage { return spec })
+}
+
+// submitEach is like manyJobs, but each job has the spec of its number.
+func (b *bench) submitEach(n *benchNode, jobs int, specOf func(number int) json.RawMessage) float64 {
 	const each = 500
-	n, spec := c.leader(), b.spec("name: single\ncommand: [\"true\"]\n")
 	return b.load(n, jobs, each, 8, func(from int) {
 		var body bytes.Buffer
 		for i := range each {
-			fmt.Fprintf(&body, "{\"request_id\":\"many-%d\",\"spec\":%s}\n", from+i, spec)
+			fmt.Fprintf(&body, "{\"request_id\":\"many-%d\",\"spec\":%s}\n", from+i, specOf(from+i))
 		}
 		q, err := http.NewRequest(http.MethodPost, "http://node/v1/jobs", &body)
 		if err != nil {

@@ -31,8 +31,9 @@ type entry struct {
 	mode     fs.FileMode
 	children []*entry
 	staged   transport.StagedFile
-	single   bool // the file has a field of its own, and was not in an archive
-	used     bool // the job reads or sends the file
+
+	mustBeUsed bool // the form is refused unless the job uses the file
+	used       bool // the job reads or sends the file
 }
 
 func newFolder() folder {
@@ -157,10 +158,10 @@ func (f *openFile) ReadDir(n int) ([]fs.DirEntry, error) {
 	return task.Map(some, func(e *entry) fs.DirEntry { return fs.FileInfoToDirEntry(e) }), nil
 }
 
-// unused returns the files that the job neither reads nor sends, by name. single selects those with a field of their own.
-func (d folder) unused(single bool) (files []task.File) {
+// unused returns the files that the job neither reads nor sends, by name.
+func (d folder) unused(mustBeUsed bool) (files []task.File) {
 	for _, e := range d.entries {
-		if !e.IsDir() && !e.used && e.single == single {
+		if !e.IsDir() && !e.used && e.mustBeUsed == mustBeUsed {
 			files = append(files, task.File{Name: e.path})
 		}
 	}

@@ -31,6 +31,12 @@ const (
 	FieldWithoutKey = "without_key"
 )
 
+// The dashboard sets these parameters in the Content-Disposition of a file. Earlier releases ignore them, while they would refuse a field.
+const (
+	exactParam    = "exact"    // with the value 1, the filename has no formEscapes
+	optionalParam = "optional" // with the value 1, the file is left out if the job does not name it
+)
+
 var example = "With curl: " + paste.Command("-F job=@job.yaml -F file=@score.py")
 
 // Stage stores the content of one file for the time being.
@@ -134,13 +140,21 @@ func (f *Form) readParts(ctx context.Context, parts *multipart.Reader) error {
 // formEscapes undoes how curl, browsers and Python write three characters in a filename.
 var formEscapes = strings.NewReplacer("%22", `"`, "%0A", "\n", "%0D", "\r")
 
+// filenameIn returns the name of a file, from the parameters of its Content-Disposition.
+func filenameIn(disposition map[string]string) string {
+	if disposition[exactParam] == "1" {
+		return disposition["filename"]
+	}
+	return formEscapes.Replace(disposition["filename"])
+}
+
 // readFile reads a field with a file. A form has no modes, so a file is executable if it begins like a script.
 func (f *Form) readFile(ctx context.Context, into folder, part *multipart.Part) error {
 	_, params, _ := mime.ParseMediaType(part.Header.Get("Content-Disposition")) // Part.FileName drops the folders
 	if params["filename"] == "" {
 		return invalid(`a field "file" of the form has no filename.`, "Put @ before the name. "+example)
 	}
-	name := formEscapes.Replace(params["filename"])
+	name := filenameIn(params)
 	content := bufio.NewReader(part)
 	mode := fs.FileMode(0o644)
 	start, err := content.Peek(2)
@@ -150,7 +164,7 @@ func (f *Form) readFile(ctx context.Context, into folder, part *multipart.Part) 
 	if string(start) == "#!" {
 		mode = 0o755
 	}
-	return f.add(ctx, into, &entry{path: name, mode: mode, single: true}, content)
+	return f.add(ctx, into, &entry{path: name, mode: mode, mustBeUsed: params[optionalParam] != "1"}, content)
 }
 
 // add stages the content of a file.

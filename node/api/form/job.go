@@ -13,6 +13,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/text/names"
+	"lanjobs/task/text/wording"
 )
 
 // postedDir stands for the folder of the job file, and givenDir for that of the files which were posted as values. Errors name them, as in
@@ -120,14 +121,15 @@ func (f *Form) Stored(spec *task.Spec) (posted, earlier []task.File) {
 }
 
 // Unused says which posted files the loaded job does not use. For a file with a field of its own that is an error. For the files of an
-// archive it is a note, because a folder usually has more than a job needs.
+// archive or of the dashboard it is a note, because a folder usually has more than a job needs.
 func (f *Form) Unused() (note string, err error) {
 	if files := f.files.unused(true); len(files) > 0 {
 		return "", invalid(fmt.Sprintf("the form has %s, which the job file does not name; nothing was submitted.", task.ShowFiles(files)),
 			fmt.Sprintf("Leave it out, or add to the job file: files: [%s]", names.Quote(files[0].Name)))
 	}
 	if files := slices.DeleteFunc(f.files.unused(false), f.isJobFile); len(files) > 0 {
-		note = "the job does not use " + task.ShowFiles(files) + " of the archive"
+		shown := task.Map(files, func(f task.File) string { return task.ShowFile(f.Name) })
+		note = "left out, because the job file does not name them: " + wording.FirstFew(shown, 5, ", ")
 	}
 	return note, nil
 }

@@ -124,7 +124,7 @@ func (f *Form) readValue(ctx context.Context, name string, part *multipart.Part)
 	case len(f.values)+len(f.cleared)+len(f.posted) > task.MaxParams:
 		return invalid(fmt.Sprintf("the form has values for more than %d parameters.", task.MaxParams), "")
 	case filename != "":
-		f.posted[name] = append(f.posted[name], cleanName(formEscapes.Replace(filename)))
+		f.posted[name] = append(f.posted[name], cleanName(filenameIn(disposition)))
 		return f.readFile(ctx, f.given, part)
 	case len(text) == 0:
 		f.cleared = append(f.cleared, name)

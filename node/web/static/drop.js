@@ -1,4 +1,5 @@
 // Puts dropped files and folders into the file field under the pointer, or else into the first one that takes them.
+// The editor takes only what its chooser accepts.
 const entriesOf = async (folder) => {
   const reader = folder.createReader(),
     all = [];
@@ -19,9 +20,10 @@ document.ondrop = async (e) => {
   const entries = [...e.dataTransfer.items].map((item) => item.webkitGetAsEntry()).filter(Boolean);
   if (!entries.length) return;
   e.preventDefault(); // the browser would open the file, and the form would be lost
-  const fields = [...document.querySelectorAll('[type=file]')];
+  const fields = fileFields();
   const takes = (f) => f.multiple || (entries.length === 1 && entries[0].isDirectory === f.webkitdirectory);
-  const under = [...(e.target.closest('.field')?.querySelectorAll('[type=file]') ?? [])];
+  const accepts = (f) => f.accept.split(',').some((end) => entries[0].name.toLowerCase().endsWith(end)) && (f.name || takes(f));
+  const under = [...(e.target.closest('.field')?.querySelectorAll('[type=file]') ?? [])].filter(accepts);
   const field = under.find(takes) ?? under[0] ?? fields.find(takes) ?? fields[0];
   if (!field || field.closest('[inert]')) return;
   const note = field.closest('.field').querySelector('.error'),

@@ -1,4 +1,4 @@
-// Submits the form for a new job. Before a long upload the values are checked, with empty files in place of the large ones.
+// Submits the form for a new job. The values are checked first, with empty files in place of the large ones.
 const form = byID('job-form'),
   large = 4 << 20;
 let sending = false;
@@ -11,7 +11,7 @@ const formData = (room) => {
   for (const [name, file] of all.filter(([, value]) => value.name)) {
     const fits = file.size <= room;
     if (fits) room -= file.size;
-    data.append(name, fits ? file : new Blob(), file.webkitRelativePath || file.name);
+    data.append(name, fits ? file : new Blob(), encodeURIComponent(pathOf(file)));
   }
   return data;
 };
@@ -19,9 +19,11 @@ const formData = (room) => {
 const send = async (checkOnly) => {
   const size = [...new FormData(form)].reduce((sum, [, value]) => sum + (value.size ?? 0), 0);
   const whole = formData(Infinity); // later changes of the fields do not count
-  if (size > large && (!showAnswer(await upload('/new?check=values', formData(large))) || checkOnly)) return;
+  const post = (check, data) => upload(`/new?names=encoded&check=${check}`, data);
+  const checked = await post(checkOnly && size <= large ? 'all' : 'values', formData(large));
+  if (!showAnswer(checked) || checkOnly) return;
   byID('verdict').replaceChildren();
-  const answer = await upload(checkOnly ? '/new?check=all' : '/new', whole);
+  const answer = await post('', whole);
   if (new URL(answer.responseURL).pathname === '/new') showAnswer(answer);
   else return answer.responseURL;
 };

@@ -141,6 +141,31 @@ func (l *Library) Job(videos []Video) *task.Spec {
 	return &spec
 }
 
+// Again returns an earlier job for a folder of videos, with the values of this library. Its videos stay, and which of them are cut.
+func (l *Library) Again(earlier *task.Spec) (*task.Spec, []task.Diagnostic) {
+	refuse := func(param, message, advice string) (*task.Spec, []task.Diagnostic) {
+		return nil, []task.Diagnostic{{Path: task.ParamField + param, Message: message, Suggestion: advice}}
+	}
+	wasNotStored := func(f task.File) bool { return f.Size > 0 && f.Sum == "" }
+	if slices.ContainsFunc(earlier.AllFiles(), wasNotStored) {
+		return refuse(Input, "the earlier job has not stored the videos of "+task.ShowFile(l.Input), "send the folder again")
+	}
+	for _, name := range []string{Exclude, "part"} {
+		if valuesOf(l.one)[name] != valuesOf(earlier)[name] {
+			return refuse(name, "another value for "+name+" needs a new look at the videos", "send the folder again")
+		}
+	}
+	spec := *earlier
+	spec.Params = l.one.Params
+	spec.Stages = slices.Clone(spec.Stages)
+	for i := range spec.Stages {
+		if DeliversVideos(&spec.Stages[i]) {
+			spec.Stages[i].Results = l.patterns()
+		}
+	}
+	return &spec, nil
+}
+
 // stagesFor returns the three stages of the nth long video.
 func (l *Library) stagesFor(v Video, n int) []task.StageSpec {
 	plan := withItems(l.one.Stages[0], v)

@@ -3,9 +3,19 @@ package recipe
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 )
+
+// CanSaveAs reports whether the recipes video and film can write the result of one video under a name.
+func CanSaveAs(input, output string) bool {
+	ext := path.Ext(input)
+	isDefaultOfFilm := path.Clean(output) == strings.TrimSuffix(path.Base(input), ext)+"-small"+ext // it becomes .mkv
+	return isDefaultOfFilm || slices.Contains(resultExtensions, strings.ToLower(path.Ext(output)))
+}
+
+var resultExtensions = strings.Fields(".mp4 .m4v .mov .mkv .ts .mts .m2ts")
 
 // DeliversVideos reports whether the result of each shard of a stage is a whole converted video.
 func DeliversVideos(st *task.StageSpec) bool {
