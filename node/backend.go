@@ -39,7 +39,7 @@ func (inst *instance) newAPI(audit *observe.Audit) (*api.API, error) {
 		process = backend{inst}
 	}
 	return api.New(api.Config{Self: inst.identity.NodeID, Name: inst.identity.Name, Cluster: inst.identity.Cluster.Name, Version: inst.cfg.Version, Clock: inst.core.clocks.Common(), Log: inst.cfg.Log,
-		Ledger: backend{inst}, Leader: inst.core.leader, Peers: backend{inst}, Machine: backend{inst}, Process: process, Doctor: backend{inst}, Pairing: pairing, Audit: audit, Notices: inst.notices, Metrics: inst.metrics, History: inst.history,
+		Ledger: backend{inst}, Leader: inst.core.Leader(), Peers: backend{inst}, Machine: backend{inst}, Process: process, Doctor: backend{inst}, Pairing: pairing, Audit: audit, Notices: inst.notices, Outage: backend{inst}, Metrics: inst.metrics, History: inst.history,
 		Files: inst.files, NeedLeader: inst.core.NeedLeader, WakeFully: inst.core.WakeFully, Installer: installer, NewID: func() task.RequestID { return task.RequestID(uuid.NewV4().String()) }})
 }
 

@@ -14,6 +14,7 @@ import (
 	"lanjobs/node/web"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
 	"lanjobs/transport/join"
@@ -94,6 +95,11 @@ func (b *browsers) login(w http.ResponseWriter, r *http.Request) {
 	cookie := rand.Text()
 	if err == nil {
 		_, err = b.admit(r.Context(), join.LoginRequest{TokenSecret: token.Secret, Browser: browserKey(cookie), Name: browserName(r.UserAgent())})
+	}
+	if errors.Is(err, task.ErrNotAllowed) || errors.Is(err, task.ErrInvalid) { // the usual hints are for lanjobs login
+		refusal := *task.Explain(err)
+		refusal.Hint = "Get a new link on a member: " + paste.Command("lanjobs ui --phone")
+		err = &refusal
 	}
 	if err != nil {
 		b.site().ShowError(w, r, err)

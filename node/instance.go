@@ -360,9 +360,6 @@ func (inst *instance) notices() []string {
 	if text := inst.darkWakeNotice(); text != "" {
 		out = append(out, text)
 	}
-	if offer := inst.onlyVoteOffer(); offer.Fix != "" {
-		out = append(out, offer.Reason+". "+offer.Fix)
-	}
 	if err := inst.gpus.Found().CheckChoice(); err != nil {
 		out = append(out, err.Error()+".")
 	}

@@ -21,6 +21,22 @@ func (inst *instance) onlyVoteOffer() (offer voters.Offer) {
 	return offer
 }
 
+// OutageNotice implements api.Outage.
+func (m backend) OutageNotice() string {
+	offer := m.onlyVoteOffer()
+	if offer.Fix == "" {
+		return ""
+	}
+	return offer.Reason + ". " + offer.Fix
+}
+
+// DismissOutage implements api.Outage.
+func (m backend) DismissOutage() {
+	if m.outage != nil {
+		m.outage.ForgetStandstill()
+	}
+}
+
 // mayWorkAlone reports whether this machine may vote and is no laptop. It does not ask the ledger, which is empty after a start without a leader.
 func (inst *instance) mayWorkAlone() bool {
 	info := inst.info()

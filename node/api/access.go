@@ -5,9 +5,11 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"lanjobs/fsm"
@@ -24,8 +26,34 @@ type clientHandlers struct {
 	resource[*fsm.Client, apitype.ClientView]
 }
 
-func clientView(_ *view.View, k *fsm.Client) apitype.ClientView {
-	return apitype.ClientView{ID: k.ID, Name: k.Name, Role: string(k.Role), By: k.By, Created: view.WallTime(k.Created)}
+func (a *API) clientView(_ *view.View, k *fsm.Client) apitype.ClientView {
+	return apitype.ClientView{ID: k.ID, Name: k.Name, Role: string(k.Role), By: k.By, Created: view.WallTime(k.Created), LastSeen: a.uses.last(k.ID)}
+}
+
+// clientUses has the latest request of each client. It is not in the ledger, or a wall display would cause writes all day.
+type clientUses struct {
+	mu     sync.Mutex
+	latest map[string]int64 // Unix milliseconds, by client id
+}
+
+// note records a request. At a client's first one, it forgets the clients that were removed.
+func (u *clientUses) note(s *fsm.State, id string, now time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.latest == nil {
+		u.latest = map[string]int64{}
+	}
+	if u.latest[id] == 0 {
+		maps.DeleteFunc(u.latest, func(other string, _ int64) bool { return s.Clients.Get(other) == nil })
+	}
+	u.latest[id] = now.UnixMilli()
+}
+
+// last returns nil if this member has seen no request of a client.
+func (u *clientUses) last(id string) *time.Time {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return view.WallTime(u.latest[id])
 }
 
 // list answers GET /v1/clients.

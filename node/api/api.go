@@ -14,6 +14,7 @@ type API struct {
 	origins http.CrossOriginProtection
 	allowed *allowance.All
 	views   *view.Source
+	uses    clientUses
 }
 
 // New returns the API of a node.

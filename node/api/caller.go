@@ -108,6 +108,7 @@ func (a *API) identify(ctx context.Context, c Caller) (Caller, error) {
 			c.By = k.Name + " (" + k.ID + ")" // clients choose their own names, so the audit log needs the id
 			c.Role = k.Role
 			known = true
+			a.uses.note(s, k.ID, a.cfg.Clock.Wall())
 		}
 	})
 	switch {

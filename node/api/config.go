@@ -89,6 +89,14 @@ type Doctor interface {
 	TryAbsent(ctx context.Context, asker apitype.Asker) map[task.NodeID]transport.TryResult
 }
 
+// Outage is this member's notice about a past outage of the cluster.
+type Outage interface {
+	// OutageNotice returns the notice, or "" if there is none.
+	OutageNotice() string
+	// DismissOutage removes the notice until the next outage.
+	DismissOutage()
+}
+
 // Config has the dependencies of an API.
 type Config struct {
 	Self    task.NodeID
@@ -106,6 +114,7 @@ type Config struct {
 	Process Process         // describes and stops the node's process; nil in the temporary node of `lanjobs run`
 	Pairing Pairing         // nil if this machine is in no cluster
 	Notices func() []string // returns the warnings about this machine that "lanjobs status" shows; may be nil
+	Outage  Outage          // may be nil
 	// NeedLeader wakes sleeping voters for a change, and reports whether they may come. It may be nil.
 	NeedLeader func() bool
 	// WakeFully follows the packets that a person has had sent to a machine with a call. The packets give a Mac only a dark wake, and

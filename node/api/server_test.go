@@ -172,7 +172,7 @@ func FuzzRequests(f *testing.F) {
 		if w.Code >= 500 && w.Code != 503 {
 			t.Errorf("%s %s?%s gives %d %s", method, path, query, w.Code, w.Body)
 		}
-		known := []string{typeJSON, typeProblem, typeText, typeLines, typeTar, "application/vnd.msgpack"}
+		known := []string{typeJSON, typeProblem, typeText, typeLines, typeTar, typeBytes, "application/vnd.msgpack"}
 		if !slices.Contains(known, w.Header().Get("Content-Type")) {
 			t.Errorf("%s %s?%s gives %q", method, path, query, w.Header().Get("Content-Type"))
 		}

@@ -86,13 +86,29 @@ func (a *API) addNotices(rep *reply, err error) (*reply, error) {
 	}
 	var v apitype.ClusterView
 	notices := a.cfg.Notices()
+	var outage string
+	if a.cfg.Outage != nil {
+		outage = a.cfg.Outage.OutageNotice()
+	}
+	if outage != "" {
+		notices = append(notices, outage)
+	}
 	isStatus := rep.status == http.StatusOK && rep.decode(&v) == nil
 	if isStatus && (len(notices) > 0 || v.Version != a.cfg.Version) {
 		v.Notices, v.Version = append(v.Notices, notices...), a.cfg.Version
+		v.OutageNotice = outage
 		rep.body, err = json.Marshal(&v)
 		rep.body = append(rep.body, '\n')
 	}
 	return rep, err
+}
+
+// dismissOutage answers DELETE /v1/outage.
+func (a *API) dismissOutage(context.Context, *request) (*apitype.None, error) {
+	if a.cfg.Outage != nil {
+		a.cfg.Outage.DismissOutage()
+	}
+	return &apitype.None{}, nil
 }
 
 // health answers GET /healthz. It always succeeds, which shows that the process is running.

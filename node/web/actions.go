@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,8 +25,11 @@ type action struct {
 // run sends the action's request to the API and redirects the browser back to the form's page.
 func (a action) run(v *visit) {
 	a.send(v)
-	v.back(a.done)
+	v.backWith(confirmation{Text: a.done, Item: v.item()})
 }
+
+// item returns the path of what a form acts on, such as /machines/n1 for /machines/n1/drain.
+func (v *visit) item() string { return path.Dir(v.r.URL.EscapedPath()) }
 
 // onItem returns a function that calls e for the item that {ref} in the form's path names.
 func onItem[B, R any](e apitype.Endpoint[B, R]) func(*visit) {
@@ -38,36 +42,32 @@ func onItemWith[B, R any](e apitype.Endpoint[B, R], body func(url.Values) B) fun
 }
 
 var actions = []action{
-	{path: "/jobs/{ref}/cancel", send: onItem(apitype.CancelJob), done: "The job is being cancelled."},
-	{path: "/jobs/{ref}/pause", send: onItem(apitype.PauseJob), done: "No more tasks of this job start until you resume it."},
-	{path: "/jobs/{ref}/resume", send: onItem(apitype.ResumeJob), done: "The job is resumed."},
-	{path: "/jobs/{ref}/priority", send: onItemWith(apitype.SetJobPriority, priorityBody), done: "The priority is changed."},
+	{path: "/jobs/{ref}/cancel", send: onItem(apitype.CancelJob), done: "You cancelled the job."},
+	{path: "/jobs/{ref}/pause", send: onItem(apitype.PauseJob), done: "You paused the job. While it is paused, no more of its tasks start."},
+	{path: "/jobs/{ref}/resume", send: onItem(apitype.ResumeJob), done: "You resumed the job."},
+	{path: "/jobs/{ref}/priority", send: onItemWith(apitype.SetJobPriority, priorityBody), done: "You changed the priority."},
 	{path: "/jobs/{ref}/delete", send: onItem(apitype.DeleteJob), done: "The job is deleted with its output and files."},
-	{path: "/schedules/{ref}/trigger", send: onItem(apitype.TriggerSchedule), done: "A run has started."},
-	{path: "/schedules/{ref}/pause", send: onItem(apitype.PauseSchedule), done: "The schedule is paused."},
-	{path: "/schedules/{ref}/resume", send: onItem(apitype.ResumeSchedule), done: "The schedule is active again."},
-	{path: "/schedules/{ref}/remove", send: onItem(apitype.DeleteSchedule), done: "The schedule is deleted. Its jobs and files stay."},
-	{path: "/queues/{ref}/pause", send: onItem(apitype.PauseQueue), done: "No more tasks of this queue start until you resume it."},
-	{path: "/queues/{ref}/resume", send: onItem(apitype.ResumeQueue), done: "The queue is resumed."},
-	{path: "/machines/{ref}/drain", send: onItemWith(apitype.DrainNode, drainBody), done: "The machine gets no new work. Running tasks have an hour to finish; then they move to other machines."},
-	{path: "/machines/{ref}/yield", send: onItemWith(apitype.YieldNode, yieldBody), done: "The machine is left to its owner for 2 hours."},
-	{path: "/machines/{ref}/label", send: onItemWith(apitype.LabelNode, labelBody), done: "The label is changed."},
-	{path: "/queues/{ref}/limit", send: onItemWith(apitype.SetQueue, limitBody), done: "The limit is set."},
-	{path: "/rules/{ref}", send: onItemWith(apitype.SetRule, ruleBody), done: "The rule is changed."},
-	{path: "/machines/{ref}/resume", send: onItem(apitype.ResumeNode), done: "The machine gets work again."},
-	{path: "/machines/{ref}/clear", send: onItem(apitype.ClearNode), done: "The crash count is reset, and the machine gets work again."},
+	{path: "/schedules/{ref}/pause", send: onItem(apitype.PauseSchedule), done: "You paused the schedule."},
+	{path: "/schedules/{ref}/resume", send: onItem(apitype.ResumeSchedule), done: "You resumed the schedule."},
+	{path: "/schedules/{ref}/remove", send: onItem(apitype.DeleteSchedule), done: "You deleted the schedule, but not its jobs and files."},
+	{path: "/queues/{ref}/pause", send: onItem(apitype.PauseQueue), done: "You paused the queue. While it is paused, no more of its tasks start."},
+	{path: "/queues/{ref}/resume", send: onItem(apitype.ResumeQueue), done: "You resumed the queue."},
+	{path: "/machines/{ref}/drain", send: onItemWith(apitype.DrainNode, drainBody), done: "You took the machine out of service, and gave its running tasks an hour to finish."},
+	{path: "/machines/{ref}/label", send: onItemWith(apitype.LabelNode, labelBody), done: "You changed the label."},
+	{path: "/queues/{ref}/limit", send: onItemWith(apitype.SetQueue, limitBody), done: "You set the limit."},
+	{path: "/rules/{ref}", send: onItemWith(apitype.SetRule, ruleBody), done: "You changed the rule."},
+	{path: "/machines/{ref}/resume", send: onItem(apitype.ResumeNode), done: "You resumed the machine."},
+	{path: "/machines/{ref}/clear", send: onItem(apitype.ClearNode), done: "You reset the machine's crash count."},
 	{path: "/pairings/{ref}/approve", send: onItemWith(apitype.ApprovePairing, decision), done: "The pairing request was approved."},
 	{path: "/pairings/{ref}/refuse", send: onItem(apitype.RefusePairing), done: "The pairing request was refused."},
 	{path: "/tokens/{ref}/remove", send: onItem(apitype.RevokeToken), done: "The token can no longer be used."},
 	{path: "/clients/{ref}/remove", send: onItem(apitype.RemoveClient), done: "The client no longer has access."},
 	{path: "/machines/{ref}/wake", send: onItem(apitype.WakeNode), done: "Wake-on-LAN packets were sent."},
-	{path: "/alerts/{ref}/ack", send: onItem(apitype.AckAlert), done: "The alert is acknowledged; no more reminders are sent."},
-	{path: "/silences", send: silence, done: "The alerts are silenced for a while."},
-	{path: "/silences/{ref}/end", send: onItem(apitype.EndSilence), done: "The silence has ended, so alert messages are sent again."},
-	{path: "/channels/{ref}/remove", send: onItem(apitype.DeleteChannel), done: "The channel is removed."},
+	{path: "/alerts/{ref}/ack", send: onItem(apitype.AckAlert), done: "You acknowledged the alert, which ended its reminders."},
+	{path: "/silences/{ref}/end", send: onItem(apitype.EndSilence), done: "You ended the silence."},
+	{path: "/outage/dismiss", send: func(v *visit) { v.send(apitype.DismissOutage, "") }, done: "You dismissed the notice."},
+	{path: "/channels/{ref}/remove", send: onItem(apitype.DeleteChannel), done: "You removed the channel."},
 }
-
-func silence(v *visit) { v.send(apitype.CreateSilence.With(newSilence(v.r.Form)), "") }
 
 func priorityBody(form url.Values) apitype.PriorityBody {
 	priority, err := strconv.Atoi(strings.TrimSpace(form.Get("priority")))
@@ -79,10 +79,6 @@ func priorityBody(form url.Values) apitype.PriorityBody {
 
 func drainBody(url.Values) apitype.DrainBody {
 	return apitype.DrainBody{DeadlineSeconds: time.Hour.Seconds()}
-}
-
-func yieldBody(url.Values) apitype.YieldBody {
-	return apitype.YieldBody{ForSeconds: new((2 * time.Hour).Seconds())}
 }
 
 func labelBody(form url.Values) apitype.LabelBody {
@@ -154,12 +150,14 @@ func (v *visit) sendToAll(act apitype.Endpoint[apitype.None, apitype.ActReply], 
 }
 
 // back redirects the browser to the page that had the form, unless the request has failed.
-func (v *visit) back(confirmation string) {
+func (v *visit) back(text string) { v.backWith(confirmation{Text: text}) }
+
+func (v *visit) backWith(c confirmation) {
 	if v.err != nil {
 		return
 	}
-	if confirmation != "" {
-		setCookie(v.w, doneCookie, url.QueryEscape(confirmation), 10*time.Second)
+	if c.Text != "" {
+		setCookie(v.w, doneCookie, url.Values{"text": {c.Text}, "item": {c.Item}, "run": {string(c.Run)}}.Encode(), 10*time.Second)
 	}
 	http.Redirect(v.w, v.r, v.formPage(), http.StatusSeeOther)
 }
@@ -173,23 +171,32 @@ func (v *visit) formPage() string {
 	return to.RequestURI()
 }
 
-// doneCookie carries the confirmation of an action to the next page.
+// confirmation tells the user what an action has done. Its text must stay true when somebody undoes the action.
+type confirmation struct {
+	Text string
+	Item string     // the path of what was changed; done.js removes the confirmation when the state of that changes
+	Run  task.JobID // a job that the action has made
+}
+
+// doneCookie carries a confirmation to the next page.
 const doneCookie = "lanjobs_done"
 
 // otherConfirmations are those of the forms that have handlers of their own.
-var otherConfirmations = []string{allDone, jobAgain, shardsAgain, taskAgain, taskStopped, taskSucceeded, taskHadEnded, timeChanged, channelWorks}
+var otherConfirmations = []string{allDone, jobAgain, shardsAgain, taskAgain, taskStopped, taskSucceeded, taskHadEnded, timeChanged, channelWorks,
+	runRequested, machineYielded, silenceSet, silenceExists}
 
 // takeConfirmation returns the confirmation that the previous action stored in a cookie, and deletes the cookie. It accepts only known texts.
-func (s *Site) takeConfirmation(w http.ResponseWriter, r *http.Request) string {
+func (s *Site) takeConfirmation(w http.ResponseWriter, r *http.Request) *confirmation {
 	c, err := r.Cookie(doneCookie)
 	if err != nil {
-		return ""
+		return nil
 	}
 	http.SetCookie(w, &http.Cookie{Name: doneCookie, Path: "/", MaxAge: -1})
-	text, err := url.QueryUnescape(c.Value)
+	fields, err := url.ParseQuery(c.Value)
+	text := fields.Get("text")
 	isKnown := slices.Contains(otherConfirmations, text) || slices.ContainsFunc(actions, func(a action) bool { return a.done == text })
 	if err == nil && (isKnown || s.lastTest.Load() == text) {
-		return text
+		return &confirmation{Text: text, Item: fields.Get("item"), Run: task.JobID(fields.Get("run"))}
 	}
-	return ""
+	return nil
 }

@@ -15,7 +15,8 @@ import (
 
 // overviewData is the data of the overview page: problems, recent jobs, and the next scheduled runs.
 type overviewData struct {
-	Notices   []string // warnings about the cluster and this machine
+	Notices   []string           // warnings about the cluster and this machine
+	Drained   []apitype.NodeView // set if no machine takes work
 	Alerts    []task.Alert
 	Running   []*jobRow
 	Ended     []*jobRow
@@ -26,6 +27,7 @@ type overviewData struct {
 	Summary     string    // follows the headline
 	Trouble     *headline // replaces the word "healthy"
 	AllAlerts   int
+	IsAllWell   bool
 	Known       int // the open alerts that somebody has acknowledged
 	MoreRunning bool
 }
@@ -42,12 +44,13 @@ func troubleOf(status *apitype.ClusterView, alerts []task.Alert, known int) *hea
 		return slices.ContainsFunc(alerts, func(a task.Alert) bool { return a.Severity == s })
 	}
 	problems := wording.Count(len(alerts)+len(status.Notices), "problem")
+	isCurrent := func(notice string) bool { return notice != status.OutageNotice }
 	switch {
 	case status.Health != apitype.Healthy:
 		return nil
-	case has(task.SeverityHigh) || len(status.Notices) > 0:
+	case has(task.SeverityHigh) || slices.ContainsFunc(status.Notices, isCurrent):
 		return &headline{task.SeverityHigh, problems}
-	case len(alerts) > 0:
+	case len(alerts)+len(status.Notices) > 0:
 		return &headline{task.SeverityLow, problems}
 	case known > 0:
 		return &headline{task.SeverityLow, wording.Count(known, "known problem")}
@@ -57,7 +60,8 @@ func troubleOf(status *apitype.ClusterView, alerts []task.Alert, known int) *hea
 
 // summaryOf says how many machines can work, and which loss the cluster survives. The page Cluster has the same in terms of voters.
 func summaryOf(status *apitype.ClusterView) string {
-	ready, _ := partition(status.Nodes, func(n apitype.NodeView) bool { return n.State == apitype.NodeReady })
+	ready := inState(status.Nodes, apitype.NodeReady)
+	survives := min(status.Survives, len(ready)-1) // work needs a majority of the voters, and a machine to run on
 	machines := wording.Count(len(status.Nodes), "machine")
 	if len(ready) < len(status.Nodes) {
 		machines = fmt.Sprintf("%d of %s ready", len(ready), machines)
@@ -65,16 +69,22 @@ func summaryOf(status *apitype.ClusterView) string {
 	switch {
 	case status.Health == apitype.NoLeader:
 		return "New jobs cannot start."
-	case len(status.Nodes) <= 1:
+	case len(ready) == 0:
+		return machines + ". No machine takes work."
+	case len(status.Nodes) == 1:
 		return machines + "."
-	case status.Survives == 1:
+	case survives == 1:
 		return machines + ". Work goes on if one fails."
-	case status.Survives > 1:
-		return fmt.Sprintf("%s. Work goes on if %d fail.", machines, status.Survives)
+	case survives > 1:
+		return fmt.Sprintf("%s. Work goes on if %d fail.", machines, survives)
 	case status.Voters == 1:
 		return machines + ". " + status.LeaderName + " must stay on."
 	}
 	return machines + ". Work may stop if a machine fails now."
+}
+
+func inState(machines []apitype.NodeView, state string) []apitype.NodeView {
+	return slices.DeleteFunc(slices.Clone(machines), func(n apitype.NodeView) bool { return n.State != state })
 }
 
 // overviewRows limits the length of the lists on the overview page.
@@ -86,8 +96,8 @@ const cardShards = 3
 func overview(v *visit) any {
 	known, alerts := partition(v.get(apitype.ListAlerts.Set("state", "open")).Items, func(a task.Alert) bool { return a.AckedBy != "" })
 	v.loadRetryable(alerts)
-	next := v.get(apitype.ListSchedules).Items
-	next = slices.DeleteFunc(next, func(s apitype.ScheduleView) bool { return s.State != "active" })
+	v.Silences = v.get(apitype.ListSilences).Items
+	next, inactive := partition(v.get(apitype.ListSchedules).Items, func(s apitype.ScheduleView) bool { return s.State == "active" })
 	next, followers := partition(next, func(s apitype.ScheduleView) bool { return len(s.Next) > 0 })
 	slices.SortFunc(next, func(a, b apitype.ScheduleView) int { return a.Next[0].Due.Compare(b.Next[0].Due) })
 	jobs, isFolded := v.try(apitype.ListFolds.Set("order", "ended").Set("limit", strconv.Itoa(overviewRows)))
@@ -102,9 +112,15 @@ func overview(v *visit) any {
 	addOmitted(rows, jobs.Folds)
 	lines := first(foldRuns(rows, ""), overviewRows)
 	linkFolds(lines, nil)
+	ready := len(inState(v.Status.Nodes, apitype.NodeReady))
+	var drained []apitype.NodeView
+	if ready == 0 {
+		drained = first(inState(v.Status.Nodes, apitype.NodeDraining), overviewRows)
+	}
 	return overviewData{
+		Drained: drained, IsAllWell: ready == len(v.Status.Nodes),
 		Summary: summaryOf(v.Status), Machines: machines, Work: workOfMachines(v, machines.Single),
-		Notices: v.Status.Notices, Schedules: first(append(next, followers...), overviewRows), Ended: lines,
+		Notices: v.Status.Notices, Schedules: first(slices.Concat(next, followers, inactive), overviewRows), Ended: lines,
 		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),
 		Running: jobRows(someUnfinished(running, 2*overviewRows), nil), MoreRunning: len(running) > 2*overviewRows,
 	}

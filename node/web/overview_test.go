@@ -68,11 +68,14 @@ func TestMachineSaysWhatItStores(t *testing.T) {
 
 func TestTheHeadlineSaysWhichLossTheClusterSurvives(t *testing.T) {
 	ready, off := apitype.NodeView{State: apitype.NodeReady}, apitype.NodeView{State: apitype.NodeSilent}
+	drained := apitype.NodeView{State: apitype.NodeDraining}
 	for want, status := range map[string]apitype.ClusterView{
 		"1 machine.":                             {Voters: 1, Nodes: []apitype.NodeView{ready}},
 		"2 machines. pc must stay on.":           {Voters: 1, LeaderName: "pc", Nodes: []apitype.NodeView{ready, ready}},
 		"3 machines. Work goes on if one fails.": {Voters: 3, Survives: 1, Nodes: []apitype.NodeView{ready, ready, ready}},
 		"2 of 3 machines ready. Work may stop":   {Voters: 3, Nodes: []apitype.NodeView{ready, ready, off}},
+		"No machine takes work.":                 {Voters: 3, Survives: 1, Nodes: []apitype.NodeView{drained, drained, drained}},
+		"1 of 3 machines ready. Work may stop":   {Voters: 3, Survives: 1, Nodes: []apitype.NodeView{ready, drained, drained}},
 		"New jobs cannot start.":                 {Voters: 3, Health: apitype.NoLeader, Nodes: []apitype.NodeView{ready, off, off}},
 	} {
 		mustContain(t, summaryOf(&status), want)

@@ -67,6 +67,9 @@ func New(c Config) *Site {
 	mux.Handle("POST /jobs/{job}/{stage}/{shard}/time", s.form(giveTime))
 	mux.Handle("POST /jobs/{job}/{stage}/{shard}/again", s.form(rerunTask))
 	mux.Handle("POST /schedules/{ref}/time", s.form(changeTime))
+	mux.Handle("POST /schedules/{ref}/trigger", s.form(runNow))
+	mux.Handle("POST /machines/{node}/yield", s.form(yieldMachine))
+	mux.Handle("POST /silences", s.form(silence))
 	mux.Handle("POST /dead/retry", s.form(retryFailed))
 	mux.Handle("POST /cluster", s.form(page{menu: "Cluster", file: "cluster", load: checkCode}.show))
 	mux.Handle("POST /theme", s.form(setTheme))
@@ -140,6 +143,7 @@ var pages = []page{
 	{"/jobs/{job}/{stage}/{shard}/file", "Jobs", "picture", onePicture},
 	{"/jobs/{job}/{stage}/{shard}/file/film", "Jobs", "film", oneFilm},
 	{"/machines/{node}/check", "Machines", "check", checkMachine},
+	{"/machines/{node}/yield", "Machines", "yield", askToYield},
 	{"/schedules", "Schedules", "schedules", schedules},
 	{"/schedules/{ref}", "Schedules", "schedule", oneSchedule},
 	{"/queues", "Queues", "queues", queues},
@@ -158,13 +162,14 @@ type frame struct {
 	Status *apitype.ClusterView
 	Who    apitype.WhoView
 	Now    time.Time
-	Done   string          // confirms the action that the user has just taken
+	Done   *confirmation   // confirms the action that the user has just taken
 	Day    apitype.History // the last day's numbers, for charts
 	Theme  string          // "light", "dark", or "" to follow the operating system
 	Here   string          // path and query of this page
 	Data   any
 
 	Retryable map[task.JobID]bool // the jobs of the page's alerts that a retry can help
+	Silences  []task.Silence      // set on the pages that list alerts
 }
 
 // Operator reports whether the user may change jobs, schedules, queues and machines.

@@ -155,14 +155,14 @@ func visitPage(t *testing.T, h http.Handler, path string) (code int, page string
 var paths = []string{"/", "/jobs", "/jobs?state=dead", "/jobs?state=failed", "/jobs/j7k3q9", "/jobs/j7k3q9/segments/3", "/jobs/j7k3q9/segments/3?q=memory&times=1", "/jobs/j7k3q9/segments/3?from=0", "/jobs/j7k3q9/search?q=memory",
 	"/jobs/j7k3q9/cancel", "/jobs/j7k3q9/output", "/jobs/j7k3q9?tab=events", "/jobs/j7k3q9?tab=file", "/jobs/jfilm", "/jobs/jsweep", "/jobs/jsweep/delete", "/jobs/jfilm/results", "/jobs/jfilm/main/0", "/jobs/jfilm/main/0/file?name=out/frame1.png",
 	"/jobs/jtask", "/jobs/jtask/main/0", "/jobs/jtask/main/0/facts", "/jobs/jtask/main/0/stop", "/jobs/jtask/main/0/time", "/jobs/jtask/main/1", "/jobs/jtask/main/2",
-	"/machines/n4/check", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster",
+	"/machines/n4/check", "/machines/n4/yield", "/schedules", "/queues", "/machines", "/machines/n4", "/alerts", "/events", "/cluster",
 	"/jobs/jfilm/main/0/file/film?name=out/film.mkv", "/new", "/new?recipe=film", "/new?from=jfilm", "/new?edit=jfilm"}
 
 var (
 	links = regexp.MustCompile(`(?:href|src)="([^"]*)"`)
 	forms = regexp.MustCompile(`<form method="post" action="([^"]*)"`)
 	// asksOrReports matches the forms of a task that answer with a page.
-	asksOrReports = regexp.MustCompile(`^/jobs/.*/(time|again)($|\?)`)
+	asksOrReports = regexp.MustCompile(`^/jobs/.*/(time|again)($|\?)|/yield$`)
 	parts         = regexp.MustCompile(`<[a-z]+ [^>]*data-topics="[^>]*>`)
 )
 
@@ -246,7 +246,7 @@ func TestViewersGetNoFormsAndNoJobFiles(t *testing.T) {
 	h := site(&fakeAPI{role: "viewer"})
 	for _, path := range paths {
 		code, page := visitPage(t, h, path)
-		forOperators := strings.HasPrefix(path, "/new") || slices.Contains([]string{"delete", "cancel", "stop", "time"}, path[strings.LastIndex(path, "/")+1:])
+		forOperators := strings.HasPrefix(path, "/new") || slices.Contains([]string{"delete", "cancel", "stop", "time", "yield"}, path[strings.LastIndex(path, "/")+1:])
 		if (code == http.StatusOK) == forOperators || len(forms.FindAllString(page, -1)) > 1 || strings.Contains(page, "encode.sh") {
 			t.Errorf("%s for a viewer (%d) has a form or a job file", path, code)
 		}

@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // spark is a sparkline: a small chart of the last day. page/frame.html renders it as SVG.
@@ -31,6 +32,11 @@ func sparkOf(numbers []int, what string) spark {
 		}
 	}
 	out.Path = path.String()
-	out.Label = fmt.Sprintf("%s in the last day: at most %d", what, out.Highest)
+	out.Label = fmt.Sprintf("%s: the highest bar is %d", what, out.Highest)
 	return out
+}
+
+// IsWholeDay reports whether the totals of the charts are those of the last day. Samples are a minute long, so their edge is not sharp.
+func (f *frame) IsWholeDay() bool {
+	return f.Day.Since != nil && f.Day.Since.Sub(f.Day.Start).Abs() <= 2*time.Minute
 }

@@ -77,7 +77,7 @@ func TestButtonsOfATaskInABrowser(t *testing.T) {
 			{"/jobs/jtask/main/0", "", []string{"[href$='/time']", "button.main"}, "/v1/jobs/jtask/retry", "The timeout is now 2h"},
 			{"/jobs/jtask/main/1", "", []string{".acts button", "[value=repeat]"}, "/v1/jobs/jtask/retry", taskAgain},
 			{"/jobs/jtask/main/2", "", []string{".acts button"}, "/v1/jobs/jtask/retry", shardsAgain},
-			{"/jobs/jtask", "main > details summary", []string{"[action$=priority] button"}, "/v1/jobs/jtask/priority", "The priority is changed."},
+			{"/jobs/jtask", "main > details summary", []string{"[action$=priority] button"}, "/v1/jobs/jtask/priority", "You changed the priority."},
 		} {
 			api := &fakeAPI{role: "operator"}
 			server := httptest.NewServer(site(api))

@@ -115,7 +115,7 @@ func TestProcBrowserChangesTheTimeOfASchedule(t *testing.T) {
 	b.picture("schedule")
 	l.Must(l.n, "schedule", "edit", "backup", "--schedule", "12h")
 	save("30 4 * * *", "meanwhile")
-	save("30 4 * * *", "time is changed")
+	save("30 4 * * *", "You changed the schedule")
 	if s := l.view("backup"); s.Schedule.Cron != "30 4 * * *" || !strings.Contains(s.Line, "'30 4 * * *'") || s.Folder != l.Dir {
 		t.Errorf("%+v", s)
 	}

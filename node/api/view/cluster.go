@@ -52,7 +52,7 @@ func (v *View) ClusterView() apitype.ClusterView {
 		out.StaleSeconds = v.Silence.Seconds()
 	}
 	v.levels(&out)
-	out.Notices = slices.Concat(absenceNotices(absences), v.oldMembers(), v.warnings(), v.missedRuns(),
+	out.Notices = slices.Concat(absenceNotices(absences), v.oldMembers(), v.warnings(), v.silentNotice(), v.drainedNotice(out.Nodes), v.missedRuns(),
 		v.unfinishedImports(), v.cannotStart(), v.strandedNotice(), v.blockedNotices(out.Nodes), v.onlyVoterNotice())
 	for _, a := range v.Alerts.List {
 		switch {
@@ -323,6 +323,54 @@ func (v *View) warnings() []string {
 	}
 	return []string{fmt.Sprintf("%d of %d voters run on battery (%s): if more than %d of them sleep, nothing can be changed until one wakes. Plug them in, or: %s",
 		len(battery), e.voters, wording.FirstFew(battery, MaxNamed, ", "), spare, paste.Command("lanjobs node demote NODE"))}
+}
+
+// silentNotice names the machines without a vote that have gone silent unannounced, while the cluster survives no loss. The method
+// warnings names a silent voter, but that soon loses its vote, and the cluster counts as healthy again.
+func (v *View) silentNotice() []string {
+	if v.leader == "" || v.voters.spare() != 0 {
+		return nil
+	}
+	var names, needed []string
+	for _, n := range v.Nodes.Members() {
+		votes := slices.Contains(v.voters.ids, n.Info.ID)
+		isLost := n.Incarnation > 0 && v.away(n) && !v.asleep(n) && !v.stopped(n)
+		switch {
+		case votes && !v.away(n):
+			needed = append(needed, n.Name())
+		case !votes && isLost && alerts.IsUnreported(v.State, n, v.UptimeNow(), v.now):
+			names = append(names, n.Name())
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	silent := wording.FirstFew(names, MaxNamed, ", ")
+	return []string{fmt.Sprintf("No answer from %s. One more loss can stop the work: %s must stay on. Start or wake %[1]s. %[3]s", silent, strings.Join(needed, " and "), askDoctor())}
+}
+
+// drainedNotice returns a notice if tasks wait, and every machine that answers is drained.
+func (v *View) drainedNotice(machines []apitype.NodeView) []string {
+	var drained []string
+	for _, m := range machines {
+		if m.State == apitype.NodeDraining {
+			drained = append(drained, m.Name)
+		} else if !m.Away() {
+			return nil
+		}
+	}
+	if len(drained) == 0 || v.leader == "" {
+		return nil
+	}
+	waiting := 0
+	for _, b := range backlogs(v.State) {
+		waiting += b.pending
+	}
+	if waiting == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("No machine takes work, because all that answer are drained, and %s. To give one work again: %s",
+		wording.Plural(waiting, "task waits", "tasks wait"), paste.Command("lanjobs node resume %s", drained[0]))}
 }
 
 // halted reports whether the cluster has no leader and will not elect one soon: too few voters answer, or the election is stuck.

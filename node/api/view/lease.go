@@ -39,5 +39,6 @@ func (v *View) leaseView(l *fsm.Lease) apitype.LeaseView {
 		out.Schedule = launcher.Schedule
 	}
 	out.Why, _ = v.Why().Stage(j, i).Shard(k)
+	out.IfYielded = ifYielded(&j.Spec.Stages[i], &out.ShardView, elapsed.Duration())
 	return out
 }

@@ -2,11 +2,13 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/node/leader/why"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/policy/yield"
 	"lanjobs/task/text/wording"
 )
 
@@ -44,4 +46,15 @@ func (v *View) yieldNote(n *fsm.Node) string {
 		return why.Yields(n) + "; " + wording.Plural(frozen, "task is frozen", "tasks are frozen")
 	}
 	return why.Yields(n)
+}
+
+// ifYielded predicts what happens to an attempt if a person takes its machine now. The machine decides, by the same rule.
+func ifYielded(stage *task.StageSpec, shard *apitype.ShardView, ran time.Duration) task.OnYield {
+	if shard.State != task.ShardRunning.String() {
+		return task.OnYieldRelease
+	}
+	takesItems := stage.TakesNumbers() || shard.Batch != nil && shard.Batch.Done > 0
+	t := yield.Task{OnYield: stage.OnYield, Resumes: takesItems || shard.CheckpointSeq > 0, HoldsGPU: stage.Resources.Cards() > 0, StartsOnce: stage.StartsOnce(), Ran: ran}
+	action, _ := yield.Choose(t, []task.YieldCause{{Rule: task.YieldFor}})
+	return action
 }

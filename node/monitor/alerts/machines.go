@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"lanjobs/fsm"
@@ -19,6 +20,40 @@ func expected(n *fsm.Node) bool {
 
 // missing reports whether a machine that should always be online is unreachable.
 func missing(n *fsm.Node) bool { return !n.Online && !n.Asleep() && expected(n) }
+
+const silentRule = "machine_silent"
+
+// briefAbsences is how long a machine may have been off in all, without counting as part-time. In a new cluster, one reboot is more than
+// a fifth of the time.
+const briefAbsences = 10 * task.Minute
+
+// IsUnreported reports whether people would want to know that a machine does not answer, and no alert tells them yet. It is false if they
+// have silenced that alert, or switched its rule off.
+func IsUnreported(s *fsm.State, n *fsm.Node, uptime task.Millis, wall time.Time) bool {
+	care := n.Care
+	if n.Online {
+		care.Present += uptime - care.Changed
+	}
+	isPartTime := care.Absent > max(care.Present/4, briefAbsences)
+	if n.Laptop() || n.Draining || isPartTime {
+		return false
+	}
+	silent := fsm.Alert{Rule: silentRule, Subject: machineSubject(s.Nodes.Members(), n)}
+	isOpen := func(rule string, about task.Subject) bool { return s.Alerts.Find(rule, about) != nil }
+	hasAlert := isOpen(silentRule, silent.Subject) || isOpen(NotRejoined, silent.Subject) || isAmongLost(s, n)
+	isWanted := setting(silentRule, &s.Alerts).severity.AtLeast(task.SeverityLow) && !silenced(&s.Alerts, &silent, wall)
+	return isWanted && !hasAlert
+}
+
+// isAmongLost reports whether the alert about several lost machines covers a machine. That alert stays open for a while after they are back.
+func isAmongLost(s *fsm.State, n *fsm.Node) bool {
+	lost := s.Alerts.Find(lostRule, "")
+	if lost == nil {
+		return false
+	}
+	isNamed := slices.Contains(strings.Fields(strings.ReplaceAll(lost.Text, ",", "")), n.Name())
+	return isNamed || missing(n) && count(s.Nodes.Members(), missing) > 1
+}
 
 // askDoctor ends the advice about a silent machine. An alert never offers to remove one, because it has not tested whether that machine runs.
 const askDoctor = "If that does not help, run on another member: lanjobs doctor"
@@ -75,9 +110,11 @@ func (l *scan) keepFor(n *fsm.Node) {
 	}
 }
 
-// machine returns the alert subject for a machine. It uses the id if several machines have the same name.
-func (l *scan) machine(n *fsm.Node) task.Subject {
-	if count(l.members, func(o *fsm.Node) bool { return o.Name() == n.Name() }) > 1 {
+func (l *scan) machine(n *fsm.Node) task.Subject { return machineSubject(l.members, n) }
+
+// machineSubject returns the alert subject for a machine. It uses the id if several machines have the same name.
+func machineSubject(members []*fsm.Node, n *fsm.Node) task.Subject {
+	if count(members, func(o *fsm.Node) bool { return o.Name() == n.Name() }) > 1 {
 		return task.SubjectNode + task.Subject(n.Info.ID)
 	}
 	return task.SubjectNode + task.Subject(n.Name())

@@ -136,7 +136,7 @@ func toldByMachine(s *fsm.State, al *fsm.Alert, ch *task.Channel, uptime task.Mi
 	if !missing(n) && !isCatchingUp {
 		return false
 	}
-	r := setting("machine_silent", &s.Alerts)
+	r := setting(silentRule, &s.Alerts)
 	silent := fsm.Alert{Rule: r.name, Subject: task.SubjectNode + task.Subject(n.Name())}
 	return r.after <= catchUpTime && r.severity.AtLeast(ch.Min) && silent.Matches(ch.Only) && !silenced(&s.Alerts, &silent, wall)
 }

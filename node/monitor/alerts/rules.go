@@ -35,7 +35,7 @@ var rules = []rule{
 	{LedgerBroken, "a machine cannot read all of the cluster's state, and has stopped taking part", task.SeverityHigh, 0, 2 * task.Minute, eachMember(ledgerBroken), false},
 	{NotRejoined, "a machine that was met after a recovery or restore still has the old cluster", task.SeverityHigh, 0, 0, eachMember(machineNotRejoined), false},
 	{lostRule, "several machines stopped answering within 5 minutes", task.SeverityHigh, 0, 2 * task.Minute, machinesLost, false},
-	{"machine_silent", "a machine that is usually online does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, eachMember(machineSilent), false},
+	{silentRule, "a machine that is usually online does not answer; laptops, sleep and drained machines do not count", task.SeverityLow, 10 * task.Minute, 2 * task.Minute, eachMember(machineSilent), false},
 	{"machine_not_waking", "a sleeping machine is needed, and has not woken after 3 tries", task.SeverityLow, 0, 0, eachMember(machineNotWaking), false},
 	{"machine_unstable", "a machine crashed several times in a row", task.SeverityHigh, 0, 0, eachMember(machineUnstable), false},
 	{"disk_low", "a machine has less than 1 GiB of free disk, or its disk fails", task.SeverityHigh, 5 * task.Minute, 5 * task.Minute, eachMember(diskLow), false},

@@ -3,6 +3,7 @@ package observe
 import (
 	"cmp"
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -18,13 +19,17 @@ const (
 	maxSubjects = 64
 )
 
-// History records the cluster's activity for each minute of the last day. It is kept in memory and lost at a restart.
+// History records the cluster's activity for each minute of the last day. It is kept in memory. It begins anew at a restart, and
+// when this member has missed events.
 type History struct {
 	clock task.Clock
 
 	mu      sync.Mutex
 	now     map[Subject]*openMinute
 	samples map[int]sample // past samples, keyed by minutes since boot
+	began   time.Time      // no event has been missed since then
+	// oldest has the time of the first attempt that has ended in each minute, by the ledger. A member that catches up counts old attempts.
+	oldest map[int]time.Time
 }
 
 // Subject identifies the queue or machine whose activity is counted. The zero value means the whole cluster.
@@ -56,7 +61,7 @@ type openMinute struct {
 
 // NewHistory returns a history without samples.
 func NewHistory(clock task.Clock) *History {
-	return &History{clock: clock, now: map[Subject]*openMinute{}, samples: map[int]sample{}}
+	return &History{clock: clock, now: map[Subject]*openMinute{}, samples: map[int]sample{}, began: clock.Wall(), oldest: map[int]time.Time{}}
 }
 
 // Count adds a ledger event to the activity of the current minute.
@@ -74,11 +79,17 @@ func (h *History) Count(e *task.Event) {
 			ended.Failed = n
 		}
 		n = -n
+	case EventGap:
+		h.restart()
+		return
 	default:
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if minute := h.minute(); ended != (Activity{}) && e.Wall != 0 && h.oldest[minute].IsZero() {
+		h.oldest[minute] = time.UnixMilli(e.Wall)
+	}
 	for _, about := range []Subject{{}, {Queue: cmp.Or(e.Queue, task.DefaultQueue)}, {Node: e.Node}} {
 		m := h.now[about]
 		if m == nil {
@@ -90,6 +101,16 @@ func (h *History) Count(e *task.Event) {
 		m.Done = m.Done + ended.Done
 		m.Failed = m.Failed + ended.Failed
 	}
+}
+
+// restart forgets all activity, because a total across missed events would be too low.
+func (h *History) restart() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	clear(h.now)
+	clear(h.samples)
+	clear(h.oldest)
+	h.began = h.clock.Wall()
 }
 
 // Run takes a sample each minute until ctx ends. look supplies the current numbers of waiting and running shards.
@@ -107,20 +128,38 @@ func (h *History) take(seen sample) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	minute := h.minute()
-	h.samples[minute] = sample{}
-	for about, m := range h.now {
-		h.samples[minute].add(about, m.Activity)
-	}
+	h.samples[minute] = h.withOpenMinute(nil)
 	clear(h.now)
 	for about, a := range seen {
 		h.samples[minute].add(about, a)
 		h.now[about] = &openMinute{running: a.Active}
 	}
-	for old := range h.samples {
-		if old <= minute-maxSamples {
-			delete(h.samples, old)
+	maps.DeleteFunc(h.samples, func(old int, _ sample) bool { return old <= minute-maxSamples })
+	maps.DeleteFunc(h.oldest, func(old int, _ time.Time) bool { return old < minute-maxSamples })
+}
+
+// withOpenMinute returns a copy of a sample, to which it has added the activity since the last sample. The caller holds mu.
+func (h *History) withOpenMinute(s sample) sample {
+	sum := sample{}
+	maps.Copy(sum, s)
+	for about, m := range h.now {
+		sum.add(about, m.Activity)
+	}
+	return sum
+}
+
+// countsSince returns the time from which the samples after the minute first have every attempt. The caller holds mu.
+func (h *History) countsSince(first int, start time.Time) time.Time {
+	since := start
+	if h.began.After(start) {
+		since = h.began
+	}
+	for minute, oldest := range h.oldest {
+		if minute >= first && oldest.Before(since) {
+			since = oldest
 		}
 	}
+	return since.UTC()
 }
 
 func (h *History) minute() int { return int(time.Duration(h.clock.Boot()) / sampleEvery) }
@@ -130,15 +169,18 @@ func (h *History) Show(steps int) *apitype.History {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	each := (maxSamples + steps - 1) / steps
-	first := h.minute() + 1 - each*steps
+	last := h.minute()
+	first := last + 1 - each*steps
 	known := make([]bool, steps)
-	for minute := range h.samples {
+	samples := maps.Clone(h.samples)
+	samples[last] = h.withOpenMinute(samples[last])
+	for minute := range samples {
 		if minute >= first {
 			known[(minute-first)/each] = true
 		}
 	}
 	all := map[Subject]apitype.HistorySeries{{}: emptySeries(known)}
-	for minute, s := range h.samples {
+	for minute, s := range samples {
 		step := (minute - first) / each
 		for about, a := range s {
 			if minute < first {
@@ -155,6 +197,7 @@ func (h *History) Show(steps int) *apitype.History {
 	}
 	out := &apitype.History{Start: h.clock.Wall().UTC().Add(-time.Duration(each*steps) * sampleEvery), StepSeconds: each * int(sampleEvery.Seconds()),
 		Cluster: all[Subject{}], Queues: map[string]apitype.HistorySeries{}, Nodes: map[task.NodeID]apitype.HistorySeries{}}
+	out.Since = new(h.countsSince(first, out.Start))
 	delete(all, Subject{})
 	for about, line := range all {
 		if about.Queue != "" {

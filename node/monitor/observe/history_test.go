@@ -66,3 +66,32 @@ func TestSamplesHaveABound(t *testing.T) {
 		t.Errorf("%d subjects, %+v in all", len(s), s[Subject{}])
 	}
 }
+
+func TestHistorySaysSinceWhenItCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		clock := memnet.NewClock()
+		h := NewHistory(clock)
+		succeed := func(ago time.Duration) {
+			h.Count(&task.Event{Kind: task.EventLeaseRelease, To: "succeeded", Node: "n1", Wall: clock.Wall().Add(-ago).UnixMilli()})
+		}
+		want := func(when string, done int, ago time.Duration) {
+			t.Helper()
+			got := h.Show(1)
+			if age := clock.Wall().Sub(*got.Since).Round(time.Second); got.Cluster.Done[0] != done || age != ago {
+				t.Errorf("%s: %d attempts in %s, want %d in %s", when, got.Cluster.Done[0], age, done, ago)
+			}
+		}
+		want("at the start", 0, 0)
+		succeed(time.Hour)
+		succeed(0)
+		want("after catching up", 2, time.Hour)
+		h.take(sample{})
+		h.Count(&task.Event{Kind: EventGap})
+		time.Sleep(time.Second)
+		succeed(0)
+		want("after a snapshot", 1, time.Second)
+		h.take(sample{})
+		time.Sleep(25 * time.Hour)
+		want("a day later", 0, 24*time.Hour)
+	})
+}

@@ -75,7 +75,9 @@ func (m *Metrics) Wrote(took time.Duration) {
 func (m *Metrics) Renewed(node string, took time.Duration) {
 	if m != nil {
 		t := m.term.Load()
-		t.renewal.WithLabelValues(t.nodes.of(node)).Observe(took.Seconds())
+		renewal := t.renewal.WithLabelValues(t.nodes.of(node))
+		t.longest.note(renewal, took)
+		renewal.Observe(took.Seconds())
 	}
 }
 

@@ -175,3 +175,14 @@ func TestMachinesWithoutASeriesShowNoRenewalsOfOthers(t *testing.T) {
 		t.Errorf("the tenth machine has %+v, and the twelfth %+v", own, shared)
 	}
 }
+
+func TestNoQuantileIsAboveTheLongestWait(t *testing.T) {
+	m := newMetrics()
+	for _, longest := range []task.Millis{77 * task.Second, 61 * task.Second} {
+		m.Count(&task.Event{Kind: task.EventLeaderElected})
+		m.Count(&task.Event{Kind: task.EventLeaseGrant, Fence: 1, LastFence: 9, Waited: longest})
+		if got := m.StartDelay(""); got.P50Seconds != longest.Seconds() || got.P99Seconds != longest.Seconds() {
+			t.Errorf("the spread is %+v, want %v s for both", got, longest.Seconds())
+		}
+	}
+}

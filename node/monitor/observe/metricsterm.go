@@ -2,6 +2,8 @@ package observe
 
 import (
 	"cmp"
+	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
@@ -14,6 +16,7 @@ import (
 type term struct {
 	registry      *prometheus.Registry
 	nodes, queues names
+	longest       maxima // of the series of renewal and delay
 
 	commits, writes                                  prometheus.Observer
 	renewal, delay, run                              *prometheus.HistogramVec
@@ -84,7 +87,9 @@ func (t *term) count(e *task.Event) {
 		}
 	case task.EventLeaseGrant:
 		node(t.grants, shards)
-		observe(t.delay.WithLabelValues(queue()), e.Waited, shards)
+		delay := t.delay.WithLabelValues(queue())
+		t.longest.note(delay, e.Waited.Duration())
+		observe(delay, e.Waited, shards)
 	case task.EventLeaseConfirm, task.EventLeaseRenew:
 		node(t.renewals, 1)
 	case task.EventLeaseRefuse:
@@ -150,7 +155,7 @@ var reasons = map[task.End]string{
 // StartDelay returns how long shards of a queue waited for a machine, since the leader was elected.
 func (m *Metrics) StartDelay(queue string) *apitype.Spread {
 	t := m.term.Load()
-	return spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
+	return t.spread(t.delay.WithLabelValues(t.queues.of(cmp.Or(queue, task.DefaultQueue))))
 }
 
 // Renewals returns how long a machine's lease renewals have taken since the leader was elected. It returns nil for a machine
@@ -161,11 +166,33 @@ func (m *Metrics) Renewals(node string) *apitype.Spread {
 	if series == other && node != other {
 		return nil
 	}
-	return spread(t.renewal.WithLabelValues(series))
+	return t.spread(t.renewal.WithLabelValues(series))
 }
 
-// spread estimates the median and 99th percentile of a histogram by linear interpolation. It returns nil if the histogram is empty.
-func spread(o prometheus.Observer) *apitype.Spread {
+// maxima has the largest value of each histogram, which its buckets do not tell.
+type maxima struct {
+	mu     sync.Mutex
+	values map[prometheus.Observer]time.Duration
+}
+
+func (m *maxima) note(o prometheus.Observer, d time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.values == nil {
+		m.values = map[prometheus.Observer]time.Duration{}
+	}
+	m.values[o] = max(m.values[o], d)
+}
+
+func (m *maxima) of(o prometheus.Observer) time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.values[o]
+}
+
+// spread estimates the median and 99th percentile of a histogram by linear interpolation. Neither is above the largest value, however
+// wide its bucket is. It returns nil if the histogram is empty.
+func (t *term) spread(o prometheus.Observer) *apitype.Spread {
 	var m dto.Metric
 	if h, ok := o.(prometheus.Metric); !ok || h.Write(&m) != nil || m.Histogram.GetSampleCount() == 0 {
 		return nil
@@ -183,5 +210,6 @@ func spread(o prometheus.Observer) *apitype.Spread {
 		}
 		return below // the quantile lies above the highest bucket
 	}
-	return &apitype.Spread{P50Seconds: quantile(.5), P99Seconds: quantile(.99)}
+	longest := t.longest.of(o).Seconds()
+	return &apitype.Spread{P50Seconds: min(quantile(.5), longest), P99Seconds: min(quantile(.99), longest)}
 }

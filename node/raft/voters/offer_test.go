@@ -82,6 +82,10 @@ func TestWhichWaitIsAStandstill(t *testing.T) {
 			if got := o.StoodStill(); got != c.want {
 				t.Errorf("%s: %s, want %s", name, got, c.want)
 			}
+			o.ForgetStandstill()
+			if got := o.StoodStill(); got != 0 {
+				t.Errorf("%s: %s after it was dismissed, want 0", name, got)
+			}
 		})
 	}
 }

@@ -34,6 +34,13 @@ func (o *Outage) StoodStill() time.Duration {
 	return o.standstill.length
 }
 
+// ForgetStandstill makes StoodStill return 0 until the next standstill.
+func (o *Outage) ForgetStandstill() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.standstill = standstill{}
+}
+
 // noteStandstill records the current wait for missing voters if it is long. A wait that began with this node's start does not count: after a
 // power cut, some machine is always the first, and its ledger is not up to date. The caller holds mu.
 func (o *Outage) noteStandstill() {

@@ -13,6 +13,8 @@ type ClientView struct {
 	Role    string     `json:"role"`
 	By      string     `json:"created_by,omitempty"` // who created the client's login token
 	Created *time.Time `json:"created,omitempty"`
+	// LastSeen is the client's latest request that the answering member, usually the leader, has seen since its start.
+	LastSeen *time.Time `json:"last_seen,omitempty"`
 }
 
 // WhoView tells callers their own name and role.

@@ -22,6 +22,8 @@ type LeaseView struct {
 	Schedule       string   `json:"schedule,omitempty"`        // the schedule that started the job, or its launcher
 	ElapsedSeconds *float64 `json:"elapsed_seconds,omitempty"` // time since the machine got the attempt
 	Queued         bool     `json:"queued,omitempty"`          // the machine got the attempt ahead of time, and has no slot for it yet
+	// IfYielded is what the attempt can expect if a person takes the machine now: release, freeze or finish.
+	IfYielded task.OnYield `json:"if_yielded,omitempty"`
 }
 
 // Ref returns the name of the shard within its job, such as main/3.

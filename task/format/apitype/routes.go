@@ -185,6 +185,7 @@ var (
 	GetProcess     = route[None, ProcessView]("GET /v1/process")
 	HandOver       = route[None, ProcessView]("POST /v1/process/handover")
 	StopProcess    = route[StopBody, ProcessView]("POST /v1/process/stop")
+	DismissOutage  = route[None, None]("DELETE /v1/outage")
 	GetOpenAPI     = route[None, Bytes]("GET /v1/openapi.json")
 	CheckHealth    = route[None, Bytes]("GET /healthz")
 	CheckReady     = route[None, Bytes]("GET /readyz")
