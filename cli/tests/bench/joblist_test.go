@@ -27,12 +27,15 @@ func TestJobList(t *testing.T) {
 	}
 	b := newBench(t)
 	n := newSurveyNode(b, "jobs")
-	n.restart(append(slices.Clip(n.Flags), "--noop-runner"))
+	flags := n.Flags
+	n.restart(append(slices.Clip(flags), "--noop-runner"))
 	specs := make([]json.RawMessage, jobs)
 	for i := range specs {
 		specs[i] = b.variedSpec(i)
 	}
 	b.submitEach(n.benchNode, jobs, func(i int) json.RawMessage { return specs[i] })
+	n.restart(flags)
+	n.script(startGuard, 0, "said")
 
 	fmt.Printf("`make bench-jobs` on %s.\nThe page Jobs with %d different jobs, through `lanjobs ui`, with the start of bash and curl:\n", machine(), jobs)
 	printHead("search", "median, ms", "slowest, ms", "CPU of the servers, ms")
