@@ -500,7 +500,7 @@ func TestPreviousResultsTakeNoRoomFromRunningWork(t *testing.T) {
 
 func TestPreviousResultsWithNewNamesDoNotPileUp(t *testing.T) {
 	l := finishedPages(t, Level)
-	l.s.edit(l.s.Jobs.Get("j1").Seq).setPrevious([]PreviousResults{{Files: numberedFiles("old", maxPreviousFiles)}})
+	l.s.edit(l.s.Jobs.Get("j1").Seq).setPrevious([]PreviousResults{{Files: numberedFiles("old", MaxPreviousFiles)}})
 	l.ok(0, rerunOf(1, 1))
 	l.wantPrevious("0/1/b=2")
 }

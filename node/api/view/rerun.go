@@ -44,9 +44,6 @@ func addNamed(preview *apitype.RetryPreview, j *fsm.Job, named *fsm.NamedShards)
 	preview.Unfinished = taskGroup(j, named.Stage, named.Unfinished)
 }
 
-// maxPreviousFiles is how many files from before retries the ledger keeps for a job. Above it, it keeps only those of the latest retry.
-const maxPreviousFiles = 5 * task.MaxFiles
-
 // lostPrevious counts the files from before earlier retries whose content a retry deletes. A result replaces such a file of its task and name.
 func lostPrevious(j *fsm.Job, plan *fsm.RetryPlan) int {
 	if len(j.Previous) == 0 {
@@ -77,7 +74,7 @@ func lostPrevious(j *fsm.Job, plan *fsm.RetryPlan) int {
 			}
 		}
 	}
-	if entries > maxPreviousFiles {
+	if entries > fsm.MaxPreviousFiles {
 		return replaced + others
 	}
 	return replaced
