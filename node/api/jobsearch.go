@@ -34,10 +34,10 @@ func (p phrase) describes(j *fsm.Job) bool {
 }
 
 // jobSearch is the parameter "search" of one request. Beside what q finds, it finds the values, the command and the input files of a job.
-// It never reads a secret, nor what the caller may not see: otherwise the number of hits would tell it letter by letter.
+// It never finds a secret, nor what the caller may not see: otherwise the number of hits would tell it letter by letter.
 type jobSearch struct {
 	text       phrase
-	word       phrase // the longest word of text. Finding secrets is slow, so it is done only for jobs that have this word.
+	word       phrase // the longest word of text. Finding secrets is slow, so an operator's search skips the jobs that lack it.
 	isOperator bool
 	hits       map[*fsm.Spec]bool // the specs that were read so far
 }
@@ -94,10 +94,15 @@ func (s *jobSearch) isInFiles(spec *task.Spec) bool {
 	return inItems || inFiles(spec.Files) || slices.ContainsFunc(spec.Stages, inOthers)
 }
 
+// mayBeInValues rules out most jobs quickly. It reads secrets too, so it is not for viewers: the time of an answer would tell them one.
+func (s *jobSearch) mayBeInValues(spec *task.Spec) bool {
+	hasWord := func(p task.Param) bool { return p.Given && (s.word.isIn(p.Name) || s.word.isIn(p.Value)) }
+	return !s.isOperator || slices.ContainsFunc(spec.Params, hasWord)
+}
+
 // isInValues searches the values that a job got, written as in a list of jobs: input=a.mkv crf=28.
 func (s *jobSearch) isInValues(spec *task.Spec) bool {
-	hasWord := func(p task.Param) bool { return p.Given && (s.word.isIn(p.Name) || s.word.isIn(p.Value)) }
-	if !slices.ContainsFunc(spec.Params, hasWord) {
+	if !s.mayBeInValues(spec) {
 		return false
 	}
 	var values []string

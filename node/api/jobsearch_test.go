@@ -51,3 +51,12 @@ func TestSearchFindsWhatTheCallerMaySee(t *testing.T) {
 		}
 	}
 }
+
+func TestAViewersSearchDoesTheSameWorkForPartOfASecret(t *testing.T) {
+	spec := &task.Spec{Params: []task.Param{{Name: "token", Type: task.ParamText, Value: "hunter2", Given: true}}}
+	right := newJobSearch("hunte", false).mayBeInValues(spec)
+	wrong := newJobSearch("huntx", false).mayBeInValues(spec)
+	if right != wrong {
+		t.Error("only one of the two searches reads the values, so its time gives the secret away")
+	}
+}
