@@ -233,6 +233,11 @@ func TestRunAgainWarnsIfTheLeaderDoesNotCountEarlierVersions(t *testing.T) {
 	mustContain(t, post(site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/1/again", nil).Body.String(), "may replace the results")
 }
 
+func TestRunAgainSaysThatWrittenFilesGo(t *testing.T) {
+	api := rewriting(`"has_results": true`, `"written": {"files": 1}`)
+	mustContain(t, post(site(api), "/jobs/jtask/main/1/again", nil).Body.String(), "the new attempt deletes or replaces them")
+}
+
 func TestAJobThatIsStoppingGetsNoRetryButton(t *testing.T) {
 	api := rewriting(`"has_results": true`, `"has_results": true, "stopping": true`)
 	for number, want := range map[string]string{"0": "Stop…", "1": "", "2": ""} {
@@ -289,6 +294,12 @@ func TestASecondClickOnMoreTimeIsNoError(t *testing.T) {
 	if w.Code != http.StatusOK || len(api.changes()) > 0 {
 		t.Errorf("status %d after the changes %+v", w.Code, api.changes())
 	}
+}
+
+func TestMoreTimeDoesNotTakeAnotherTasksFormForASecondClick(t *testing.T) {
+	api := &fakeAPI{role: "operator"}
+	form := url.Values{"timeout": {"1h"}, "shown": {"30m"}, "exceeded": {"timeout"}}
+	mustRefuse(t, api, post(site(api), "/jobs/jtask/main/8/time", form), "The timeout is 1h")
 }
 
 func TestPriorityIsSentOnlyAsANumber(t *testing.T) {
