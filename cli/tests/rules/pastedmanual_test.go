@@ -129,7 +129,7 @@ func TestExamplesNeedNeitherBashNorGNU(t *testing.T) {
 
 // filesOfTheReader are what the manual's patterns without quotes are meant to find. zsh refuses any other pattern, as it matches nothing.
 var filesOfTheReader = []string{
-	"a.log", "reports/a.txt", "lanjobs_1_amd64.deb", "lanjobs_1_amd64.rpm",
+	"a.log", "a.mp4", "reports/a.txt", "lanjobs_1_amd64.deb", "lanjobs_1_amd64.rpm",
 	"lanjobs_1_darwin_arm64.tar.gz", "lanjobs_1_linux_amd64.tar.gz", "lanjobs_1_linux_arm64.tar.gz",
 }
 

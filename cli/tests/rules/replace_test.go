@@ -31,6 +31,7 @@ var ownFilesOnly = []struct{ places, why string }{
 	{"cli/files/syncer/manifest.go cli/files/syncer/outputcache.go cli/files/syncer/store.go", "the records of --sync"},
 	{"cli/files/syncer/mounts.go cli/files/receipts cli/client/logins.go", "a command's files in or beside the data folder"},
 	{"cli/commands/run/written.go", "the files that a run without a node has rescued beside the data folder; they expire, as in a cluster"},
+	{"cli/commands/run/launchsecrets.go:writeTail", "it writes in the private folder of its own task"},
 	{"cli/files/syncer/file.go:TryWriting cli/commands/run/typed/look.go", "they delete the probe that they have just made"},
 	{"cli/files/blocks cli/commands/run/typed/pipe.go:saveStdin cli/jobwork/follow/spool.go cli/commands/jobs/scheduledraft.go cli/commands/upgrade cli/commands/selftest cli/help.go", "temporary files"},
 	{"cli/video/join.go cli/video/mp4.go cli/video/plan.go cli/video/source.go cli/video/workspace.go", "they run as tasks in a private folder"},
