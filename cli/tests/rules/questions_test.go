@@ -65,7 +65,6 @@ var releasedQuestions = map[string]int{
 	"cli/commands/nodeadmin/passphrase.go":     1,
 	"cli/commands/nodeadmin/recover.go":        1,
 	"cli/commands/nodeadmin/serviceaccount.go": 1,
-	"cli/commands/nodeadmin/backup.go":         {"Input.Stdin", "the backup file - names standard input"},
 	"cli/command/kind.go":                      1,
 	"cli/commands/jobs/cancel.go":              1,
 	"cli/commands/jobs/retrypreview.go":        2,
