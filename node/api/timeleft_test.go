@@ -47,3 +47,28 @@ func TestTimeLeft(t *testing.T) {
 		t.Errorf("%v s are left, usually %v", l, u)
 	}
 }
+
+// finishAfter runs a shard of the first stage on a machine for some time.
+func (c *cluster) finishAfter(node task.NodeID, job task.JobID, shard int, d time.Duration) {
+	fence := c.grant(node, job, 0, shard)[0]
+	c.confirm(node, fence)
+	c.lead(d)
+	c.exit(node, job, 0, shard, fence, task.Outcome{End: task.EndExited})
+}
+
+func TestTimeLeftNeedsARunningTaskAndCoversIt(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: film\nshards: 5\nrun: echo\n")
+	for k := range 3 {
+		c.finishAfter("n3", id, k, 20*time.Second)
+	}
+	if left := c.details(id).LeftSeconds; left != nil {
+		t.Errorf("nothing runs, and %v s are left", *left)
+	}
+	c.confirm("n3", c.grant("n3", id, 0, 3)...)
+	c.lead(15 * time.Second)
+	c.confirm("n3", c.grant("n3", id, 0, 4)...)
+	if left := c.details(id).LeftSeconds; left == nil || *left < 20 {
+		t.Errorf("a task of 20 s has just begun, and the job says %+v", c.details(id))
+	}
+}

@@ -147,7 +147,7 @@ func (d *jobData) StageNotes() (notes []string) {
 			notes = append(notes, tasks+" timed out.")
 		}
 		if stage.Rerun != nil {
-			notes = append(notes, "Run again after a success: "+groupName(stage.Rerun)+".")
+			notes = append(notes, "Retried after a success: "+groupName(stage.Rerun)+".")
 		}
 	}
 	return notes
@@ -163,11 +163,14 @@ type reason struct {
 }
 
 func reasons(v *visit, job task.JobID) []reason {
-	list := first(roster.Reasons(v.get(apitype.ExplainShards.At(job)).Items, len(v.Status.Nodes)), 10)
+	all := slices.DeleteFunc(v.get(apitype.ExplainShards.At(job)).Items, func(w apitype.WhyView) bool {
+		_, isDead := apitype.CutDead(w.Why)
+		return isDead // such a task waits for nothing, and "What failed" has it
+	})
+	list := first(roster.Reasons(all, len(v.Status.Nodes)), 10)
 	items := v.itemsOf(task.Map(list, func(w apitype.WhyView) shardSet { return shardSet{job, w.Stage, w.Shards} }))
 	out := make([]reason, len(list))
 	for i, w := range list {
-		w.Why, _ = apitype.CutDead(w.Why)
 		out[i] = reason{w, cmp.Or(items[i], taskNumbers(w.Stage, clip.End(w.Shards, 40)))}
 	}
 	return out

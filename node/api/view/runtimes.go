@@ -141,7 +141,8 @@ func (e *estimator) estimate(out *apitype.JobView, j *fsm.Job, forecast *plan.Ti
 	if earlier != nil && earlier.Started > 0 && !hadBreakUntil(earlier, earlier.Ended, earlier.EndedUptime) {
 		out.UsualSeconds = new(float64(earlier.Ended-earlier.Started) / 1000)
 	}
-	if j.State != task.JobRunning || j.Cancelling || j.IsHeld() || len(out.Absent) > 0 {
+	standsStill := j.Active() == 0 || j.IsHeld() || len(out.Absent) > 0 // nobody can say for how long
+	if j.State != task.JobRunning || j.Cancelling || standsStill {
 		return
 	}
 	var left float64
@@ -169,12 +170,13 @@ func (e *estimator) stageLeft(out *apitype.JobView, j *fsm.Job, i int, earlier *
 	if earlier != nil && earlier.Spec.Stage(j.Spec.Stages[i].Name) != i {
 		earlier = nil
 	}
-	seconds, known = forecast.Stage(j, i, earlier)
-	if known {
-		return seconds, true
-	}
 	st := &j.Stages[i]
 	times, pending := runTimes(st, leftSample), int(st.Counts[task.ShardPending])
+	least := e.leastLeft(j, i, times).Seconds()
+	seconds, known = forecast.Stage(j, i, earlier)
+	if known {
+		return max(seconds, least), seconds >= least/2 // if the two are far apart, either may be wrong
+	}
 	if len(times) < enoughDone {
 		if earlier == nil {
 			return 0, false
@@ -191,7 +193,24 @@ func (e *estimator) stageLeft(out *apitype.JobView, j *fsm.Job, i int, earlier *
 	median := percentile(times, 50)
 	atOnce := max(out.Shards.Active(), 1)
 	atOnce = min(atOnce, cmp.Or(j.Spec.Stages[i].Parallelism, atOnce), max(pending+st.Active(), 1))
-	return (median*task.Millis(pending) + e.remaining(st, median)).Seconds() / float64(atOnce), true
+	work := median*task.Millis(pending) + e.remaining(st, median)
+	return max(work.Seconds()/float64(atOnce), least), true
+}
+
+// leastLeft returns how long the youngest running shard of a stage still needs, if it takes the median of times. It returns 0 if there are
+// too few times to tell.
+func (e *estimator) leastLeft(j *fsm.Job, stage int, times []task.Millis) (least task.Millis) {
+	if len(times) < enoughDone {
+		return 0
+	}
+	slices.Sort(times)
+	median := percentile(times, 50)
+	e.Leases.Each(func(l *fsm.Lease) {
+		if l.Seq == j.Seq && l.Ref.Stage == stage {
+			least = max(least, median-j.Shard(stage, l.Ref.Shard).Worked(e.Clock))
+		}
+	})
+	return least
 }
 
 // itemsLeft returns the seconds that the items of a stage still take, from the rate at which its running batches finish theirs. Batches
