@@ -95,7 +95,7 @@ func TestUnstableAndClear(t *testing.T) {
 		t.Errorf("%s", j.Note)
 	}
 	c.ask("POST", "/v1/nodes/nas/drain", "").ok(&n)
-	if n.State != apitype.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing: you can switch it off" {
+	if n.State != apitype.NodeUnstable || n.Note != "crashed 3 times in a row; draining, runs nothing, but it votes: 2 of the 3 voters must stay on" {
 		t.Errorf("one hides the other: %+v", n)
 	}
 	asleep := apitype.NodeView{}

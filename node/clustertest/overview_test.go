@@ -273,7 +273,8 @@ func (w *watched) mustTellTheTruth() {
 	check(allReady || says("health", fmt.Sprintf("%d of %d machines ready", ready, len(w.machines))), "it counts the ready machines")
 	check(says("health", "No machine takes work") == (ready == 0), "it says whether a machine takes work")
 	check(says("health", "Work goes on") == survives, "it says whether work survives a loss")
-	check(says("needs", "All is well") == (allReady && len(o.status.Alerts) == 0), "all is well if all machines are ready, and no alert is open")
+	isAllWell := allReady && survives && len(o.status.Alerts) == 0
+	check(says("needs", "All is well") == isAllWell, "all is well if all machines are ready, work survives a loss, and no alert is open")
 	check(says("next", "nightly, paused") == w.isPaused && !says("next", "No schedule"), "it has the schedule")
 	check(says("day", "Successful attempts "+strconv.Itoa(w.successesSince(*o.history.Since))+"\n"), "it counts the attempts since the time that it names")
 	check(says("day", "Since ") && !says("day", "The last day"), "it claims no longer period than it has counted")

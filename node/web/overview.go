@@ -27,6 +27,7 @@ type overviewData struct {
 	Summary     string    // follows the headline
 	Trouble     *headline // replaces the word "healthy"
 	AllAlerts   int
+	IsFragile   bool // there are several machines, and the loss of one can stop them all
 	IsAllWell   bool
 	Known       int // the open alerts that somebody has acknowledged
 	MoreRunning bool
@@ -117,8 +118,10 @@ func overview(v *visit) any {
 	if ready == 0 {
 		drained = first(inState(v.Status.Nodes, apitype.NodeDraining), overviewRows)
 	}
+	isFragile := len(v.Status.Nodes) > 1 && v.Status.Survives == 0
+	hasFailedTasks := slices.ContainsFunc(running, func(j apitype.JobView) bool { return j.Shards.Failed > 0 })
 	return overviewData{
-		Drained: drained, IsAllWell: ready == len(v.Status.Nodes),
+		Drained: drained, IsFragile: isFragile, IsAllWell: ready == len(v.Status.Nodes) && !isFragile && !hasFailedTasks,
 		Summary: summaryOf(v.Status), Machines: machines, Work: workOfMachines(v, machines.Single),
 		Notices: v.Status.Notices, Schedules: first(slices.Concat(next, followers, inactive), overviewRows), Ended: lines,
 		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),

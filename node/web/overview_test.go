@@ -90,3 +90,33 @@ func TestAPageSaysOnceThatAMachineIsSilent(t *testing.T) {
 		}
 	}
 }
+
+func TestPagesClaimOnlyWhatIsKnown(t *testing.T) {
+	const (
+		machines = `"nodes":[{"name":"a","state":"ready"},{"name":"b","state":"ready"},{"name":"c","state":"ready"}]`
+		tolerant = `{"health":"healthy","voters":3,"survives":1,` + machines + `}`
+		fragile  = `{"health":"healthy","voters":1,` + machines + `}`
+		stale    = `{"health":"no_leader","stale_seconds":12,"nodes":[{"name":"a","state":"silent","seen_seconds":2}]}`
+		none     = `{"items":[]}`
+		failing  = `{"items":[{"id":"j1","state":"running","shards":{"total":2,"running":1,"failed":1}}]}`
+	)
+	for _, x := range []struct{ path, status, jobs, want, not string }{
+		{"/", tolerant, none, "All is well", "Why?"},
+		{"/", fragile, none, "Why?", "All is well"},
+		{"/", tolerant, failing, "Nothing.", "All is well"},
+		{"/", tolerant, none, "Nothing runs.", "Submit a job"},
+		{"/", tolerant, none, "Running tasks that the leader saw", "Running tasks <b>"},
+		{"/", stale, none, "last contact at least 2s ago", "All is well"},
+		{"/alerts", stale, none, "shows a problem", "All is well"},
+		{"/alerts", tolerant, none, "There are no alerts.", "shows a problem"},
+		{"/machines", tolerant, none, "Estimated speed", "<th>Speed"},
+		{"/jobs?q=golf.gz", tolerant, none, "but no results", "Older jobs"},
+	} {
+		replies := map[string]string{"/v1/status": x.status, "/v1/alerts": none, apitype.ListFolds.Path: x.jobs, apitype.ListJobs.Path: x.jobs}
+		api := &fakeAPI{role: "viewer", replace: func(path, reply string) string { return cmp.Or(replies[path], reply) }}
+		_, page := visitPage(t, site(api), x.path)
+		if !strings.Contains(page, x.want) || strings.Contains(page, x.not) {
+			t.Errorf("%s must say %q, and not %q", x.path, x.want, x.not)
+		}
+	}
+}

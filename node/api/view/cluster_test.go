@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -25,5 +26,12 @@ func TestStatusNamesEachMachineThatIsTooOld(t *testing.T) {
 	}
 	if !slices.Equal(status.HeldBackBy, []string{apitype.HeldBack("oldest", "1")}) {
 		t.Errorf("held back by %v", status.HeldBackBy)
+	}
+}
+
+func TestTheOnlyVoterIsAwaySinceTheLeaderWasLost(t *testing.T) {
+	e := voters([]Member{{ID: "mini", Role: RoleVoter, Away: 2 * time.Second}}, "nas", 12*time.Second)
+	if got := e.awayFor("mini"); got != 12*time.Second {
+		t.Errorf("mini is away for %s, want 12s", got)
 	}
 }

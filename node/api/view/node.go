@@ -32,7 +32,7 @@ func (v *View) NodeView(n *fsm.Node) apitype.NodeView {
 		out.CPUScore = scoreOf(seen.Load.Probe)
 		out.Renewals = v.metrics.Renewals(n.Name())
 	} else if m.Away > 0 && n.Gone == "" {
-		out.SeenSeconds = new(max(m.Away, v.unheard()[id]).Seconds())
+		out.SeenSeconds = new(max(m.Away, v.unheard()[id], v.voters.awayFor(id)).Seconds())
 	}
 	if ago, absent := v.unheard()[id]; absent {
 		out.Absence = v.Why().AbsenceOf(n)
@@ -160,6 +160,7 @@ func (v *View) diskOf(id task.NodeID) task.DiskTrouble {
 
 // drainNote describes the progress of draining a machine.
 func (v *View) drainNote(n *fsm.Node, held int) string {
+	votes := slices.Contains(v.voters.ids, n.Info.ID)
 	switch {
 	case held > 0 && n.DrainUntil > v.Clock:
 		return "stops its tasks in " + duration.Long(n.DrainUntil.Sub(v.Clock).Seconds())
@@ -167,6 +168,10 @@ func (v *View) drainNote(n *fsm.Node, held int) string {
 		return "stops its tasks"
 	case v.Cluster.OnlyVoter == n.Info.ID:
 		return "runs nothing, but the cluster waits while it is off"
+	case votes && v.voters.voters == 1:
+		return "runs nothing, but it is the only voter"
+	case votes:
+		return fmt.Sprintf("runs nothing, but it votes: %d of the %d voters must stay on", v.voters.needed(), v.voters.voters)
 	}
 	return "runs nothing: you can switch it off"
 }

@@ -113,6 +113,16 @@ func (e *voterState) missing(s *fsm.State) string {
 	return strings.Join(texts, "; ")
 }
 
+// awayFor returns how long a voter has been away. It returns 0 for any other machine.
+func (e *voterState) awayFor(id task.NodeID) time.Duration {
+	for _, m := range e.away {
+		if m.ID == id {
+			return m.Away
+		}
+	}
+	return 0
+}
+
 func (e *voterState) needed() int { return e.voters/2 + 1 }
 
 // spare returns how many voters may fail before changes have to wait. It is negative if they wait already.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -64,6 +65,9 @@ func NewHistory(clock task.Clock) *History {
 	return &History{clock: clock, now: map[Subject]*openMinute{}, samples: map[int]sample{}, began: clock.Wall(), oldest: map[int]time.Time{}}
 }
 
+// otherFailures are the failures for which the metrics have no outcome of their own.
+var otherFailures = []task.End{task.EndNodeRestarted, task.EndNodeCrashed, task.EndGuardDied, task.EndBadResults, task.EndSetupFailed}
+
 // Count adds a ledger event to the activity of the current minute.
 func (h *History) Count(e *task.Event) {
 	n := shardsOf(e)
@@ -71,11 +75,11 @@ func (h *History) Count(e *task.Event) {
 	switch e.Kind {
 	case task.EventLeaseGrant:
 	case task.EventLeaseExpire, task.EventLeaseRelease:
-		switch outcomeOf(e) {
-		case succeeded:
+		switch outcome := outcomeOf(e); {
+		case outcome == succeeded:
 			ended.Done = n
-		case cancelled, other:
-		default:
+		case outcome == cancelled:
+		case outcome != other || slices.Contains(otherFailures, e.End):
 			ended.Failed = n
 		}
 		n = -n

@@ -95,3 +95,13 @@ func TestHistorySaysSinceWhenItCounts(t *testing.T) {
 		want("a day later", 0, 24*time.Hour)
 	})
 }
+
+func TestALostAttemptHasFailed(t *testing.T) {
+	for end, want := range map[task.End]int{task.EndLeaseExpired: 1, task.EndNodeRestarted: 1, task.EndNodeCrashed: 1, task.EndDrained: 0} {
+		h := NewHistory(memnet.NewClock())
+		h.Count(&task.Event{Kind: task.EventLeaseExpire, Node: "n1", End: end, To: "pending"})
+		if got := h.Show(1).Cluster.Failed[0]; got != want {
+			t.Errorf("%s counts as %d failed attempts, want %d", end, got, want)
+		}
+	}
+}
