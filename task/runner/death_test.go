@@ -22,6 +22,7 @@ import (
 	"lanjobs/task/system/sysclock"
 	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"
+	"lanjobs/task/text/paste"
 )
 
 // place holds the folders of a test that kills node processes: one for the runner, and one for files that tasks write.
@@ -255,7 +256,8 @@ func TestTaskExitsWhileTheNodeIsDown(t *testing.T) {
 	p := newPlace(t)
 	mkfifo(t, p.out+"/gate")
 	a := newAgent(t, p.dir)
-	x := a.start(first(), p.spec(`echo $$ > "$OUT/pid"; read go < "$OUT/gate"; echo bye; exit 4`), far())
+	// The job has no env, because a restarted node reports no tail that it cannot mask.
+	x := a.start(first(), script("OUT="+paste.SingleQuoted(p.out)+`; echo $$ > "$OUT/pid"; read go < "$OUT/gate"; echo bye; exit 4`), far())
 	p.wait("pid")
 	a.kill()
 	p.gate()
