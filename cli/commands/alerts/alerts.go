@@ -26,7 +26,7 @@ func Group() *command.Command {
 	return &command.Command{Name: "alerts", Short: "list problems and set up notifications", Default: "ls", Commands: []*command.Command{
 		{Name: "ls", Short: "list current problems and how to fix them", Takes: command.TakesNode | command.TakesOutput | command.TakesWatch, Run: runLs,
 			Flags: []command.Flag{{Name: "since", Usage: "also list alerts that ended in the last `TIME` (1h, 7d)"}},
-			Long:  `To get alerts on your phone: lanjobs alerts channel add phone https://ntfy.sh/TOPIC`},
+			Long:  "To get alerts on your phone:\n  lanjobs alerts channel add phone https://ntfy.sh/TOPIC"},
 		{Name: "ack", Operands: "ALERT…", Min: 1, Max: -1, Short: "acknowledge alerts: no more reminders", Takes: command.TakesNode | command.TakesOutput, Run: runAck},
 		{Name: "silence", Operands: "SUBJECT", Min: 1, Max: 1, Short: "send no messages about a machine, job, queue or rule for a while",
 			Takes: command.TakesNode | command.TakesOutput, Run: runSilence,

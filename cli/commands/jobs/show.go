@@ -29,7 +29,7 @@ func showCommand() *command.Command {
   lanjobs show score/main/3       a running task: its folder, process id, CPU time, memory and last output
   lanjobs show score/main/3,10-19 --attempts
   lanjobs show score -o csv       a table with the state and the answer of each item
-  lanjobs show score --file       its job file, to submit it again: lanjobs show score --file > score.yaml`,
+  lanjobs show score --file       its job file, to save and submit it again`,
 		Takes: command.TakesNode | command.TakesCSV | command.TakesWatch,
 		Flags: []command.Flag{
 			{Name: "shards", Value: false, Usage: "list the job's tasks, with similar ones in one row"},
