@@ -19,12 +19,16 @@ import (
 const (
 	maxSmallSize  = 256 << 10
 	maxGroupBytes = 4 << 20
-	// maxOpen limits the open files and folders of all groups, and so also the hidden files that a killed command leaves. It leaves room
-	// for connections below a limit of 256. Further groups wait.
+	// maxOpen limits the open files and folders of all groups, and so also the hidden files that a killed command leaves. Further groups wait.
 	maxOpen      = 200
-	maxGroupOpen = maxOpen / 2 // one group downloads while another waits for the disk
-	openInFolder = 2           // the folder and its lock
+	openInFolder = 2 // the folder and its lock
 )
+
+// mayOpen returns maxOpen, or less under a low limit on open files. It leaves half of that limit for connections and other files.
+func mayOpen() int {
+	const oneFile = 1 + openInFolder
+	return max(int(min(maxOpen, openFileLimit()/2)), oneFile)
+}
 
 // outcome says how the delivery of a file has ended.
 type outcome struct {
@@ -37,12 +41,13 @@ type outcome struct {
 func (r *Results) deliverAll(ctx context.Context, list []apitype.ResultView, into string, done func(int, outcome)) {
 	var groups sync.WaitGroup
 	defer groups.Wait()
-	room := semaphore.NewWeighted(maxOpen)
+	limit := mayOpen()
+	room := semaphore.NewWeighted(int64(limit))
 	for next := 0; next < len(list); {
 		first := next
-		count, open := r.measureGroup(list[first:])
+		count, open := r.measureGroup(list[first:], limit/2) // one group downloads while another waits for the disk
 		next += count
-		weight := int64(max(open, maxOpen/parallelTransfers))
+		weight := int64(max(open, limit/parallelTransfers))
 		if room.Acquire(ctx, weight) != nil {
 			for i := first; i < len(list); i++ {
 				done(i, outcome{err: context.Cause(ctx)})
@@ -73,7 +78,7 @@ func (r *Results) deliver(ctx context.Context, into string, list ...apitype.Resu
 }
 
 // measureGroup returns how many files at the start of a list form a group, and how many files and folders that group opens at most.
-func (r *Results) measureGroup(list []apitype.ResultView) (count, open int) {
+func (r *Results) measureGroup(list []apitype.ResultView, maxGroupOpen int) (count, open int) {
 	var size int64
 	hasFolder := map[string]bool{}
 	for i, v := range list {

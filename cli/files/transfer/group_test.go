@@ -101,7 +101,7 @@ func TestGroupsAreBounded(t *testing.T) {
 		{"a large file", resized(maxSmallSize+1, 0), 1},
 		{"a later large file", resized(maxSmallSize+1, 5), 5},
 	} {
-		if got, _ := r.measureGroup(c.list); got != c.want {
+		if got, _ := r.measureGroup(c.list, maxOpen/2); got != c.want {
 			t.Errorf("%s: the group has %d files, want %d", c.limit, got, c.want)
 		}
 	}
