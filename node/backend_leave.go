@@ -88,7 +88,8 @@ func (m backend) checkOnlyCopies() (err error) {
 	if m.status.Excluded() || m.clones.IsCopy() { // the cluster lives on elsewhere
 		return nil
 	}
-	m.core.Ledger.Read(func(s *fsm.State) { err = recovery.CheckOnlyCopies(s, m.identity.NodeID) })
+	answering := m.net.Answering()
+	m.core.Ledger.Read(func(s *fsm.State) { err = recovery.CheckOnlyCopies(s, m.identity.NodeID, answering) })
 	return err
 }
 

@@ -259,6 +259,8 @@ type RestoreView struct {
 	Withdrawn []string `json:"withdrawn,omitempty"`
 	// MissingFiles lists the input files that schedules and unfinished jobs need, and that a backup does not hold.
 	MissingFiles []MissingFiles `json:"missing_files,omitempty"`
+	// Unfetched names the jobs whose results nobody has fetched. No backup holds results.
+	Unfetched []string `json:"-"`
 	// FilesProblem says why a restore has not stored all files that the backup holds.
 	FilesProblem string `json:"files_problem,omitempty"`
 }

@@ -85,8 +85,10 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 			Hint: "Make the backup on another machine, or when " + paste.Command("lanjobs status") + " shows a leader.", Cause: err}
 	}
 	save := &backupSave{call: c, state: plain}
+	var unfetched []string
 	if err == nil {
 		save.missing = contents.MissingFiles
+		unfetched = contents.Unfetched
 	} else { // this version cannot read the state of a later one
 		save.cause = err
 	}
@@ -121,6 +123,9 @@ func runBackupSave(ctx context.Context, c *command.Call) error {
 	}
 	if len(save.missing) > 0 && !save.isIncomplete() {
 		c.Report.Note("%s\nKeep copies of them.", missingText(save.missing))
+	}
+	if len(unfetched) > 0 {
+		c.Report.Note("The backup holds no results, and nobody has fetched those of %s. To fetch them: %s", wording.FirstFew(unfetched, 3, ", "), paste.Command("lanjobs get JOB"))
 	}
 	if text := phrase.surprise(); text != "" {
 		c.Report.Note("%s", text)
@@ -342,7 +347,7 @@ func reportRestored(c *command.Call, v *transport.RestoreView) error {
 	}
 	if len(v.Withdrawn) > 0 {
 		fmt.Fprintf(&more, "\nAccess revoked: %s. A client can return with %s, a machine with %s",
-			strings.Join(v.Withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
+			strings.Join(v.Withdrawn, ", "), paste.Command("lanjobs login %s --role ROLE", v.Node), paste.Command("lanjobs join MACHINE --replace"))
 	}
 	if len(v.MissingFiles) > 0 {
 		more.WriteString("\n" + missingText(v.MissingFiles) + "\nWork that needs them waits until a machine that has them is back, or you submit its job file again.")
@@ -360,6 +365,10 @@ func checkStopped(ctx context.Context, c *command.Call) error {
 	if errors.Is(err, transport.ErrSocketPermission) {
 		return err
 	}
+	then := "add --replace"
+	if replacesNode(c) {
+		then = "try again"
+	}
 	return &exit.Error{Code: exit.Conflict, Detail: "a node is already running with the data folder " + c.Reach.DataDir() + ": nothing was changed.",
-		Hint: "Stop it (" + paste.Command("lanjobs stop") + ") and add --replace, or use another folder (--data-dir)"}
+		Hint: "Stop it (" + paste.Command("lanjobs stop") + ") and " + then + ", or use another folder (--data-dir)"}
 }

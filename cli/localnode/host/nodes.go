@@ -35,7 +35,7 @@ type Nodes struct {
 	StartFlags     func(dataDir string) ([]string, error) // returns the flags with which a stopped node last ran
 	ConfirmMachine func(dataDir string) error             // binds a data folder to this machine after its system was reinstalled
 	Restore        func(ctx context.Context, cfg local.Config, backup *transport.Backup, how recovery.How) (*transport.RestoreView, error)
-	CheckStopped   func(cfg local.Config) error // fails if a stopped node has an only copy
+	CheckStopped   func(ctx context.Context, cfg local.Config) error // fails if a stopped node has an only copy
 	IsOwnCluster   func(ctx context.Context, cfg local.Config, peer, token string) bool
 	SetAside       func(cfg local.Config) error
 	CheckBackup    func(plain []byte) (*transport.RestoreView, error)

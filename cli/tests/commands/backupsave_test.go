@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"lanjobs/cli/terminal/exit"
@@ -57,4 +58,20 @@ func TestBackupSaveFailsWithoutAScheduleFileAndDeletesOnlyWhatItSupersedes(t *te
 	}
 	heads <- `{"format":1,"cluster_id":"c1"}`
 	b.expect(exit.Done, append(save, "--no-files")...)
+}
+
+func TestBackupSaveNamesUnfetchedResults(t *testing.T) {
+	tier.Slow(t)
+	for _, unfetched := range [][]string{nil, {"train (j2)"}} {
+		b := newFakeMachine(t)
+		b.write("passphrase", "four words make one\n")
+		b.w.Host.Nodes.CheckBackup = func([]byte) (*transport.RestoreView, error) { return &transport.RestoreView{Unfetched: unfetched}, nil }
+		b.api.HandleRaw(apitype.GetBackup.Request, func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, `{"format":1,"cluster_id":"c1"}`+"\nstate")
+		})
+		b.expect(exit.Done, "backup", "save", "--out", "home", "--passphrase-file", "passphrase")
+		if got := b.err.String(); strings.Contains(got, "nobody has fetched") != (unfetched != nil) || !strings.Contains(got, strings.Join(unfetched, "")) {
+			t.Errorf("got %q, want a note only about %q", got, unfetched)
+		}
+	}
 }

@@ -170,7 +170,7 @@ func newFakeMachine(t *testing.T) *fakeMachine {
 				}
 				return peer
 			},
-			CheckStopped: func(local.Config) error { return nil },
+			CheckStopped: func(context.Context, local.Config) error { return nil },
 			IsOwnCluster: func(context.Context, local.Config, string, string) bool { return false },
 			Find:         func(context.Context, local.Config) ([]discovery.Found, error) { return b.found, nil },
 			Pair: func(ctx context.Context, cfg local.Config, peer string, worker bool, talk joining.Talk) (joining.Admission, error) {

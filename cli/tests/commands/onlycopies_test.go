@@ -56,7 +56,7 @@ func TestJoinUsesNoTokenWhileItWouldDropAnOnlyCopy(t *testing.T) {
 			b := withOnlyCopy(t)
 			b.up = !c.isStopped
 			nodes := &b.w.Host.Nodes
-			nodes.CheckStopped = func(local.Config) error { return errOnlyCopy }
+			nodes.CheckStopped = func(context.Context, local.Config) error { return errOnlyCopy }
 			nodes.IsOwnCluster = func(context.Context, local.Config, string, string) bool { return c.isOwnCluster }
 			nodes.Join = func(context.Context, local.Config, string, string, bool, *joining.OldNode) (string, error) {
 				return "", task.NewProblem(task.ErrNotFound, "the token was used", "")

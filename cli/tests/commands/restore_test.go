@@ -61,9 +61,15 @@ func TestRestoreConfirmsMachinesAndClients(t *testing.T) {
 			t.Errorf("%q, %q: restored %+v", c.args, c.typed, how)
 		}
 		if c.restored {
-			for _, words := range []string{"Machines in the backup: one.", "remove it again now: lanjobs node rm NAME", "Access revoked: sold."} {
+			for _, words := range []string{"Machines in the backup: one.", "remove it again now: lanjobs node rm NAME", "Access revoked: sold.", "lanjobs login mini-1 --role ROLE"} {
 				b.wants("stdout", b.out.String(), words)
 			}
 		}
+	}
+	for flag, hint := range map[string]string{"--yes": "and add --replace", "--replace": "and try again"} {
+		b := newFakeMachine(t)
+		b.write("f", string(file))
+		b.expect(exit.Conflict, "backup", "restore", "f", flag)
+		b.wants("stderr", b.err.String(), hint)
 	}
 }

@@ -103,7 +103,8 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 // restoreView summarises a backup, including the machines and clients to which it gives access.
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
 	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens),
-		Schedules: SchedulesIn(state), FinishedJobs: state.Jobs.Len() - state.Jobs.Live(), NewestJobs: newestJobs(state), MissingFiles: missingFiles(state)}
+		Schedules: SchedulesIn(state), FinishedJobs: state.Jobs.Len() - state.Jobs.Live(), NewestJobs: newestJobs(state), MissingFiles: missingFiles(state),
+		Unfetched: unfetchedJobs(state, func(task.Sum) bool { return true })}
 }
 
 // SchedulesIn returns the names of a state's schedules.

@@ -8,6 +8,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
+	"lanjobs/transport"
 )
 
 func mustApply(t *testing.T, s *fsm.State, commands ...fsm.Command) fsm.Result {
@@ -37,9 +38,8 @@ func registration(id task.NodeID, mayVote bool) *fsm.RegisterNode {
 
 func TestOnlyCopiesAreNamed(t *testing.T) {
 	s, next := fsm.New(), fsm.New()
-	expect := func(next *fsm.State, names ...string) {
+	expectIn := func(err error, names ...string) {
 		t.Helper()
-		err := checkOnlyCopies(s, "a", next)
 		if errors.Is(err, task.ErrConflict) != (len(names) > 0) {
 			t.Fatalf("got %v, want a refusal for %q", err, names)
 		}
@@ -48,6 +48,10 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 				t.Errorf("%q lacks %q", err, name)
 			}
 		}
+	}
+	expect := func(next *fsm.State, names ...string) {
+		t.Helper()
+		expectIn(checkReplacing(s, next), names...)
 	}
 	mustApply(t, s, registration("a", true), registration("worker", false))
 	expect(next)
@@ -70,9 +74,22 @@ func TestOnlyCopiesAreNamed(t *testing.T) {
 		&fsm.Report{Node: "a", Ended: []task.Report{{Job: "j2", Fence: fence, Outcome: task.Outcome{End: task.EndExited}}}})
 	expect(next, "fetched: train (j2)")
 	expect(s)
+
+	type replies = map[task.NodeID]*transport.HaveReply
+	stored := unfetchedSums(s)
+	mustApply(t, s, registration("b", true))
+	expectIn(checkAnswers(s, "a", stored, replies{"b": {Sums: stored}}))
+	expectIn(checkAnswers(s, "a", stored, replies{"b": {}, "worker": {Sums: stored}}))
+	expectIn(checkAnswers(s, "a", nil, replies{"b": {}}))
+	expectIn(checkAnswers(s, "a", stored, replies{"b": {}}), "fetched: train (j2)")
+	expectIn(checkAnswers(s, "a", stored, replies{"worker": {Sums: stored}}), "Schedules: nightly", "fetched: train (j2)")
+	if got := restoreView(&transport.BackupHead{}, s).Unfetched; len(got) != 1 || got[0] != "train (j2)" {
+		t.Errorf("a backup lacks the results of %q, want those of train", got)
+	}
+
 	mustApply(t, s, &fsm.SetJob{Job: "j2", Action: fsm.JobFetched})
 	expect(next)
 
-	mustApply(t, s, registration("b", true))
-	expect(fsm.New())
+	expectIn(CheckOnlyCopies(s, "a", []task.NodeID{"a", "b"}))
+	expectIn(CheckOnlyCopies(s, "a", []task.NodeID{"a", "worker"}), "Schedules: nightly")
 }

@@ -42,7 +42,7 @@ func Restore(ctx context.Context, cfg local.Config, backup *transport.Backup, ho
 		return nil, err
 	}
 	if !how.Force {
-		if err := checkStopped(cfg, state); err != nil {
+		if err := checkRestoring(cfg, state); err != nil {
 			return nil, err
 		}
 	}

@@ -84,7 +84,7 @@ func revokedNotice(withdrawn []string) string {
 		return ""
 	}
 	return fmt.Sprintf("Access revoked, because the history that was not chosen does not grant it: %s. A client can return with %s, a machine with %s",
-		strings.Join(withdrawn, ", "), paste.Command("lanjobs login"), paste.Command("lanjobs join MACHINE --replace"))
+		strings.Join(withdrawn, ", "), paste.Command("lanjobs login MACHINE --role ROLE"), paste.Command("lanjobs join MACHINE --replace"))
 }
 
 // schedulesElsewhere returns the schedules that only other sides have. It knows those of the sides that have stopped.
