@@ -24,8 +24,12 @@ func (r *record) noteSecrets(found *preflight.Program, err error) {
 		r.masker.Add(bad.Secrets...)
 	} else if err == nil {
 		r.masker.Add(found.Secrets...)
+		if found.LacksSecrets {
+			r.isUnmaskable = true
+		}
 	}
-	if !r.IsMasked && len(r.masker.Values()) > 0 { // once the command runs, others read the field
+	hasSecrets := r.isUnmaskable || len(r.masker.Values()) > 0
+	if hasSecrets && !r.IsMasked { // once the command runs, others read the field
 		r.IsMasked = true
 	}
 }
@@ -40,10 +44,11 @@ var (
 
 // maskMessage masks a line about the attempt.
 func (r *record) maskMessage(line string) string {
+	line = r.masker.Message(line)
 	if r.hasLostSecrets() {
-		return quotation().ReplaceAllString(line, `"…"`)
+		line = quotation().ReplaceAllString(line, `"…"`)
 	}
-	return clip.Bytes(r.masker.Message(line), task.MaxMessageLength)
+	return clip.Bytes(line, task.MaxMessageLength)
 }
 
 // maskedTail returns the end of the log of an attempt, or of its setup script.

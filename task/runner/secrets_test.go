@@ -45,6 +45,38 @@ func TestAReportQuotesNoSecret(t *testing.T) {
 	}
 }
 
+func TestAReportQuotesNoSecretOfAnotherStage(t *testing.T) {
+	t.Parallel()
+	b := newTestRunner(t)
+	here := []string{b.file("db.env", "OF_FILE=hunter2\n")}
+	elsewhere := []string{filepath.Join(t.TempDir(), "db.env")}
+	for name, c := range map[string]struct {
+		other task.StageSpec
+		want  string
+	}{
+		"a variable":                   {task.StageSpec{Name: "login", Env: []task.KV{{Name: "OF_ENV", Value: "hunter2"}}}, "${OF_ENV}\n"},
+		"a file":                       {task.StageSpec{Name: "login", EnvFiles: here}, "${OF_FILE}\n"},
+		"a file on another machine":    {task.StageSpec{Name: "login", EnvFiles: elsewhere}, ""},
+		"a file of a parallel stage":   {task.StageSpec{Name: "sign", EnvFiles: here}, "${OF_FILE}\n"},
+		"such a file elsewhere":        {task.StageSpec{Name: "sign", EnvFiles: elsewhere}, "hunter2\n"},
+		"a stage that has not yet run": {task.StageSpec{Name: "deploy", EnvFiles: here, Needs: []string{task.DefaultStage}}, "hunter2\n"},
+	} {
+		spec := script("echo hunter2; false")
+		spec.Stages[0].Needs = []string{"fetch"}
+		spec.Stages = []task.StageSpec{{Name: "login"}, {Name: "fetch", Needs: []string{"login"}}, spec.Stages[0]}
+		if c.other.Name == "login" {
+			spec.Stages[0] = c.other
+		} else {
+			spec.Stages = append(spec.Stages, c.other)
+		}
+		a := b.assignment()
+		a.Stage = 2
+		if o := b.exit(b.startAs(a, spec, far())).Outcome; o.ExitCode != 1 || o.Tail != c.want {
+			t.Errorf("%s: got %+v, want the exit code 1 and the tail %q", name, o, c.want)
+		}
+	}
+}
+
 func TestARestartDropsOnlyTheTailThatItCannotMask(t *testing.T) {
 	t.Parallel()
 	for variable, want := range map[string]string{"PASSWORD": "", "DATA_DIR": "hunter2\n"} {
@@ -79,5 +111,14 @@ func TestOnlyTheCommandGetsTheUmaskOfItsCaller(t *testing.T) {
 	spec.Umask = 0o077
 	if _, e := b.run(spec); e.Outcome.Signal != int(syscall.SIGTERM) {
 		t.Errorf("got %+v, want the end of the command itself", e.Outcome)
+	}
+	broken := b.file("broken", "#!/no/such/shell\n")
+	if err := os.Chmod(broken, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	spec = command(broken)
+	spec.Umask = 0o077
+	if _, e := b.run(spec); e.Outcome.End != task.EndStartFailed {
+		t.Errorf("got %+v for a bad #! line, want a failed start", e.Outcome)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/runner/preflight"
 	"lanjobs/task/runner/process"
+	"lanjobs/task/system/umask"
 )
 
 // prepareProcess closes inherited files and resets the working directory and limits, because commands inherit them.
@@ -223,7 +224,9 @@ func (g *guard) startChild(l *Launch, files []uintptr, attr *syscall.SysProcAttr
 		start = process.StartExpendable
 	}
 	for try := 0; ; try++ {
-		pid, err := start(l.Path, l.Args, &syscall.ProcAttr{Dir: l.Dir, Env: l.Env, Files: files, Sys: attr})
+		pid, err := umask.Fork(l.Umask, func() (int, error) {
+			return start(l.Path, l.Args, &syscall.ProcAttr{Dir: l.Dir, Env: l.Env, Files: files, Sys: attr})
+		})
 		// Another process that was forked at the same time can still have a new script open for writing (golang/go#22315).
 		if errors.Is(err, syscall.ETXTBSY) && try < 20 {
 			pause(time.Duration(try+1) * time.Millisecond)

@@ -1,16 +1,10 @@
 // Package umask carries the umask of a typed command to its tasks.
 //
-// A umask belongs to a whole process, so the guard cannot set it for one of the commands that it starts. The task therefore begins as the
-// lanjobs program, which sets the umask and then replaces itself by the command. That also works inside a container.
+// Go runs no code of ours between fork and exec, and a helper program would cost many times as much as a short task. So the command inherits
+// the umask: its parent takes it for the time of the fork.
 package umask
 
-import (
-	"fmt"
-	"io/fs"
-)
-
-// Arg follows "lanjobs guard" in the command line that calls Main.
-const Arg = "--umask"
+import "io/fs"
 
 // Bits are the permissions that a job's umask can take away: those of the group and of others.
 const Bits fs.FileMode = 0o077
@@ -22,9 +16,4 @@ func Private() fs.FileMode {
 		return 0
 	}
 	return own & Bits
-}
-
-// Args returns the arguments with which the lanjobs program runs another program under a umask.
-func Args(mask fs.FileMode, program string, args []string) []string {
-	return append([]string{"lanjobs", "guard", Arg, fmt.Sprintf("%03o", mask), program}, args...)
 }

@@ -3,10 +3,9 @@
 package umask
 
 import (
-	"fmt"
 	"io/fs"
-	"os"
-	"strconv"
+	"runtime"
+	"sync"
 	"syscall"
 )
 
@@ -17,13 +16,26 @@ var own = func() fs.FileMode {
 	return fs.FileMode(mask)
 }()
 
-// Main takes the arguments after Arg. It adds their umask to its own, and becomes their program. It returns only if that fails.
-func Main(mask, program string, args []string) int {
-	bits, err := strconv.ParseUint(mask, 8, 9)
-	if err == nil {
-		syscall.Umask(int(own) | int(bits))
-		err = syscall.Exec(program, args, os.Environ())
+// shared is locked for writing while the whole process has the umask of one task.
+var shared sync.RWMutex
+
+// Fork calls fork, whose child gets the bits of mask in addition to the umask of this process. All tasks must start through it, also with the
+// mask 0, or they could inherit the umask of another.
+//
+// Where a thread cannot have its own umask, other forks wait meanwhile, and a file that this process creates at that moment is private.
+func Fork(mask fs.FileMode, fork func() (pid int, err error)) (pid int, err error) {
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	if mask == 0 || separateThread() {
+		shared.RLock()
+		defer shared.RUnlock()
+	} else {
+		shared.Lock()
+		defer shared.Unlock()
 	}
-	fmt.Fprintf(os.Stderr, "lanjobs: cannot start %s: %v\n", program, err)
-	return 126
+	if mask != 0 {
+		syscall.Umask(int(own | mask))
+		defer syscall.Umask(int(own))
+	}
+	return fork()
 }
