@@ -687,6 +687,8 @@ func (*RemoveJob) Needs() task.Feature { return task.Removal }
 // Needs returns the newest feature that the command uses, or the zero Feature for a plain retry.
 func (c *RetryJob) Needs() task.Feature {
 	switch {
+	case c.HasSecrets:
+		return task.StrictDefaults
 	case c.Replaces != "" || c.Seen != 0:
 		return task.ConditionalRetry
 	case c.KeepFinished:

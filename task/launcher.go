@@ -14,8 +14,11 @@ const (
 	CountsKey   = "files"    // FileCounts as JSON
 	WaitingKey  = "waiting"  // a list of WaitingFile as JSON; absent if no file waits
 	ReplacedKey = "replaced" // ReplacedFiles as JSON; absent if no file is kept
-	SecretsKey  = "secrets"  // present from the moment before the launcher submits a job that has secrets
 )
+
+// SecretsKey is in the key-value store of a job whose output may have secrets that its spec does not show. A launcher writes it before it
+// submits a job that has some, and so does an update of such a job. No key is ever removed.
+const SecretsKey = "lanjobs.secrets"
 
 // Parent names the attempt of a launcher that has submitted a job.
 type Parent struct {

@@ -17,18 +17,21 @@ func (v *View) Withholds(j *fsm.Job) bool { return !v.Commands && v.hasSecrets(j
 
 // hasSecrets reports whether the output of a job may have a secret.
 func (v *View) hasSecrets(j *fsm.Job) bool {
-	if origin.HasSecrets(&j.Spec.Spec) {
+	if hasOwnSecrets(j) {
 		return true
 	}
 	if !j.Spec.IsLauncher() {
 		return false
 	}
-	if _, version := j.StateValue(task.SecretsKey); version > 0 {
-		return true
-	}
 	id, _ := j.StateValue(task.ChildKey) // the launchers of earlier releases have left no mark
 	child := v.Jobs.Get(task.JobID(id))
-	return child != nil && origin.HasSecrets(&child.Spec.Spec)
+	return child != nil && hasOwnSecrets(child)
+}
+
+// hasOwnSecrets reports whether a job's spec has secrets, or the job is marked with task.SecretsKey.
+func hasOwnSecrets(j *fsm.Job) bool {
+	_, version := j.StateValue(task.SecretsKey)
+	return version > 0 || origin.HasSecrets(&j.Spec.Spec)
 }
 
 // CheckOutput returns an error if the caller must not get a job's output.
