@@ -31,6 +31,7 @@ type picture struct {
 	Lanes          []*lane
 	Used           map[string]bool // the classes in the picture, which the legend explains
 	Moves, Stories []story         // the shards that a lost machine had, and some others
+	Untimed        bool            // the times are unknown, so the picture shows only the order
 	Summed         bool            // the lanes show loads instead of single attempts
 	LeftOut        int             // shards that are not drawn
 	Shared         int             // how many machines share the last lane
@@ -93,11 +94,19 @@ func draw(t *apitype.Timeline) *picture {
 		return nil
 	}
 	a := axis{t.From, max(t.To, t.From+1)}
-	p := &picture{Scale: a.scale(), Used: map[string]bool{}}
-	for _, l := range newest(t.Leaders, maxMarks) {
-		p.Leaders = append(p.Leaders, mark{Text: l.Name + " became the leader at " + a.say(l.At), X: a.at(l.At)})
+	p := &picture{Untimed: t.Untimed, Used: map[string]bool{}}
+	var say func(task.Instant) string
+	if !p.Untimed {
+		p.Scale, say = a.scale(), a.say
 	}
-	p.tell(t, a)
+	for _, l := range newest(t.Leaders, maxMarks) {
+		text := l.Name + " became the leader"
+		if !p.Untimed {
+			text += " at " + say(l.At)
+		}
+		p.Leaders = append(p.Leaders, mark{Text: text, X: a.at(l.At)})
+	}
+	p.tell(t, say)
 	var attempts []attempt
 	p.Summed = slices.ContainsFunc(t.Machines, func(m apitype.TimelineMachine) bool { return m.Load != nil })
 	if !p.Summed {
@@ -219,11 +228,15 @@ func (p *picture) drawBars(l *lane, a axis, attempts []attempt) {
 	l.Height = max(len(busyUntil)*(l.Bar+gap)+gap, tallest+2*gap)
 	for i, at := range attempts {
 		y := gap + tracks[i]*(l.Bar+gap)
+		var length string
+		if !p.Untimed {
+			length = took(cmp.Or(at.To, a.to).Sub(at.From).Seconds())
+		}
 		add := func(b bar) {
 			b.Y = y
 			p.Used[b.Class] = true
 			if at.named {
-				b.Ref, b.Title = at.name.Ref, wording.JoinFacts(at.name.String(), clip.End(cmp.Or(apitype.NameSignal(at.Reason), at.State), 40), took(cmp.Or(at.To, a.to).Sub(at.From).Seconds()))
+				b.Ref, b.Title = at.name.Ref, wording.JoinFacts(at.name.String(), clip.End(cmp.Or(apitype.NameSignal(at.Reason), at.State), 40), length)
 			}
 			l.Bars = append(l.Bars, b)
 		}
@@ -293,7 +306,7 @@ func (p *picture) drawLoad(l *lane, load *apitype.TimelineLoad) {
 }
 
 // tell describes some shards in words: first those of lost machines, then those with more history than their row in the table has.
-func (p *picture) tell(t *apitype.Timeline, a axis) {
+func (p *picture) tell(t *apitype.Timeline, say func(task.Instant) string) {
 	lost, others := partition(t.Rows, func(r apitype.TimelineRow) bool {
 		return slices.ContainsFunc(r.Attempts, func(at apitype.TimelineAttempt) bool { return at.Heard > 0 })
 	})
@@ -307,7 +320,7 @@ func (p *picture) tell(t *apitype.Timeline, a axis) {
 		}
 		for _, at := range newest(r.Attempts, maxMarks) {
 			at.Reason = clip.End(apitype.NameSignal(at.Reason), 80)
-			sentences = append(sentences, at.Say(t.Name(at.Node), a.say))
+			sentences = append(sentences, at.Say(t.Name(at.Node), say))
 		}
 		return story{nameOfRow(&r), strings.Join(sentences, " ")}
 	})

@@ -33,10 +33,18 @@ func TestTimelineExplainsALostMachine(t *testing.T) {
 	if got := barsOf(p.Lanes[1]); !slices.Equal(got, []mark{{"good", "b.mov", 60, 35, 2}}) {
 		t.Errorf("the next machine: %+v", got)
 	}
-	for _, want := range []string{"last heard from at 30s", "lease ended at 50s", "1m30s came too late", "nas got the task at 1m", "from checkpoint 1"} {
+	for _, want := range []string{"last heard from at 30s", "lease ended at 50s", "heard from at 1m30s", "nas got the task at 1m", "from checkpoint 1"} {
 		if len(p.Moves) != 1 || !strings.Contains(p.Moves[0].Text, want) {
 			t.Errorf("%+v does not say %q at once", p.Moves, want)
 		}
+	}
+}
+
+func TestUntimedTimelineHasNoFigures(t *testing.T) {
+	p := draw(&apitype.Timeline{To: 100_000, Untimed: true, Machines: []apitype.TimelineMachine{{ID: "a", Name: "pc"}}, Leaders: []apitype.TimelineLeader{{At: 5000, Name: "nas"}},
+		Rows: []apitype.TimelineRow{{Stage: "main", Item: "b.mov", Attempts: []apitype.TimelineAttempt{{Node: "a", From: 10_000, Heard: 30_000, To: 50_000, State: string(task.EndLeaseExpired)}}}}})
+	if text := p.Moves[0].Text + p.Leaders[0].Text + p.Lanes[0].Bars[0].Title; len(p.Scale) > 0 || strings.ContainsAny(text, "0123456789") {
+		t.Errorf("got the scale %v and %q, want no times", p.Scale, text)
 	}
 }
 

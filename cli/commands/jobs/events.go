@@ -86,12 +86,16 @@ func whoHad(ctx context.Context, c *command.Call, shards string) error {
 	answer := screen.Answer{Value: t}
 	for _, row := range t.Rows {
 		for _, a := range row.Attempts {
-			answer.Head = append(answer.Head, fmt.Sprintf("%s/%d#%d  %s", row.Stage, row.Shard, a.Attempt, a.Say(t.Name(a.Node), func(at task.Instant) string {
+			format := func(at task.Instant) string {
 				if a.Granted == 0 { // the start time is no longer in the audit log, so show a relative time
 					return "+" + duration.Long(at.Sub(t.From).Seconds())
 				}
 				return c.Screen.Stamp(new(a.Granted.Time().Add(at.Sub(a.From).Duration())))
-			})))
+			}
+			if t.Untimed {
+				format = nil
+			}
+			answer.Head = append(answer.Head, fmt.Sprintf("%s/%d#%d  %s", row.Stage, row.Shard, a.Attempt, a.Say(t.Name(a.Node), format)))
 		}
 	}
 	if len(t.Rows) == 0 {

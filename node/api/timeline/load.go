@@ -52,9 +52,9 @@ func periods(v *view.View, j *fsm.Job, selected view.Selection) iter.Seq[period]
 }
 
 // addLoad gives each machine its load, and extends the timeline to the machines and times of the attempts that its rows leave out.
-func addLoad(t *apitype.Timeline, all iter.Seq[period]) {
+func addLoad(t *apitype.Timeline, all iter.Seq[period], clock Clock) {
 	for p := range all {
-		t.From, t.To = min(t.From, p.from), max(t.To, p.to)
+		t.From, t.To = min(t.From, clock.at(p.from)), max(t.To, clock.at(p.to))
 	}
 	slice := float64(max(t.To-t.From, 1)) / loadSlices
 	loads := map[*fsm.Node]*apitype.TimelineLoad{}
@@ -64,7 +64,7 @@ func addLoad(t *apitype.Timeline, all iter.Seq[period]) {
 			load = &apitype.TimelineLoad{}
 			loads[p.node] = load
 		}
-		spread(seriesOf(load, p.state), float64(p.from-t.From)/slice, float64(p.to-t.From)/slice)
+		spread(seriesOf(load, p.state), float64(clock.at(p.from)-t.From)/slice, float64(clock.at(p.to)-t.From)/slice)
 	}
 	for node, load := range loads {
 		for _, series := range [][]float64{load.Succeeded, load.Failed, load.Running, load.Interrupted} {

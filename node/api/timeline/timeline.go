@@ -9,7 +9,6 @@ import (
 
 	"lanjobs/fsm"
 	"lanjobs/node/api/view"
-	"lanjobs/node/leader/plan"
 	"lanjobs/node/monitor/observe"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -55,14 +54,15 @@ func choose(j *fsm.Job, selected view.Selection, rows int) (places []place, left
 }
 
 // Of returns the timeline of a job, as far as the ledger knows it.
-func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) apitype.Timeline {
+func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int, clock Clock) apitype.Timeline {
 	places, leftOut := choose(j, selected, rows)
-	t := apitype.Timeline{Machines: []apitype.TimelineMachine{}, Rows: []apitype.TimelineRow{}, From: v.Clock, To: v.Clock, LeftOut: leftOut}
+	t := apitype.Timeline{Machines: []apitype.TimelineMachine{}, Rows: []apitype.TimelineRow{}, LeftOut: leftOut, Untimed: clock.unknown}
+	t.From, t.To = clock.at(v.Clock), clock.at(v.Clock)
 	bars := 0
 	for _, p := range places {
 		s := v.ShardView(j, p.stage, p.shard, false)
 		item := withoutWeight(&j.Spec.Stages[p.stage], s.Item)
-		row := apitype.TimelineRow{Stage: s.Stage, Shard: s.Shard, Item: item, Range: s.Range, Batch: s.Batch, Attempts: attempts(v, j, p.stage, p.shard)}
+		row := apitype.TimelineRow{Stage: s.Stage, Shard: s.Shard, Item: item, Range: s.Range, Batch: s.Batch, Attempts: attempts(v, j, p.stage, p.shard, clock)}
 		bars += len(row.Attempts)
 		for _, at := range row.Attempts {
 			t.From = min(t.From, at.From)
@@ -79,14 +79,14 @@ func Of(v *view.View, j *fsm.Job, selected view.Selection, rows int) apitype.Tim
 		}
 	}
 	if leftOut > 0 || bars > apitype.MaxTimelineBars {
-		addLoad(&t, periods(v, j, selected))
+		addLoad(&t, periods(v, j, selected), clock)
 	}
 	slices.SortFunc(t.Machines, func(a, b apitype.TimelineMachine) int { return cmp.Compare(a.Name, b.Name) })
 	t.Start = time.UnixMilli(j.Started).UTC()
 	return t
 }
 
-func attempts(v *view.View, j *fsm.Job, i, k int) []apitype.TimelineAttempt {
+func attempts(v *view.View, j *fsm.Job, i, k int, clock Clock) []apitype.TimelineAttempt {
 	sh := j.Shard(i, k)
 	views := view.Attempts(v.State, j, i, k)
 	out := make([]apitype.TimelineAttempt, len(views))
@@ -97,6 +97,7 @@ func attempts(v *view.View, j *fsm.Job, i, k int) []apitype.TimelineAttempt {
 		} else if sh.State.Leased() {
 			out[n].To, out[n].Heard = 0, v.LastHeard(sh)
 		}
+		out[n].From, out[n].Heard, out[n].To = clock.at(out[n].From), clock.at(out[n].Heard), clock.at(out[n].To)
 	}
 	return out
 }
@@ -109,37 +110,40 @@ type Audit interface {
 // maxEvents limits how many events one query of the audit log returns.
 const maxEvents = 2000
 
-// AddEvents adds checkpoints, lost leases, absences of machines and leader changes from the audit log to a timeline. The filter selects the
-// job.
-func AddEvents(ctx context.Context, t *apitype.Timeline, audit Audit, about observe.Filter) error {
+// Events returns the events that a timeline needs. The filter selects the job.
+func Events(ctx context.Context, t *apitype.Timeline, audit Audit, about observe.Filter) (all []task.Event, _ error) {
 	about.Tail, about.Limit = true, maxEvents
-	checkpoints, leases := about, about // use separate queries, so that many checkpoints cannot push lease events over the limit
-	checkpoints.Kinds, leases.Kinds = []task.EventKind{task.EventCheckpoint}, []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
-	if about.Stage != "" {
-		leases.Kinds = append(leases.Kinds, task.EventLeaseGrant)
-	}
+	grants, checkpoints, leases := about, about, about // use separate queries, so that many events of one kind cannot push the others over the limit
+	grants.Kinds = []task.EventKind{task.EventLeaseGrant}
+	checkpoints.Kinds = []task.EventKind{task.EventCheckpoint}
+	leases.Kinds = []task.EventKind{task.EventLeaseExpire, task.EventLeaseRefuse}
 	for _, row := range t.Rows {
 		if slices.ContainsFunc(row.Attempts, func(a apitype.TimelineAttempt) bool { return a.State == string(task.EndLeaseExpired) }) {
 			leases.Until = time.Time{} // a machine that lost its lease may send its result long after the job has ended
 		}
 	}
 	machines := observe.Filter{Kinds: []task.EventKind{"node", task.EventLeaderElected}, Oldest: about.Oldest, Until: about.Until, Tail: true, Limit: maxEvents}
-	for _, f := range []observe.Filter{checkpoints, leases, machines} {
+	for _, f := range []observe.Filter{grants, checkpoints, leases, machines} {
 		events, _, err := audit.Query(ctx, f)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for i := range events {
-			addToAttempt(t, &events[i])
-			addAbsence(t, &events[i])
-		}
+		all = append(all, events...)
 	}
-	return nil
+	return all, nil
+}
+
+// AddEvents adds checkpoints, lost leases, absences of machines and leader changes to a timeline.
+func AddEvents(t *apitype.Timeline, events []task.Event, clock Clock) {
+	for i := range events {
+		addToAttempt(t, &events[i], clock)
+		addAbsence(t, &events[i], clock)
+	}
 }
 
 // addToAttempt adds an event to the attempts that it belongs to. One event can cover several shards, whose leases then have
 // consecutive numbers (fences).
-func addToAttempt(t *apitype.Timeline, e *task.Event) {
+func addToAttempt(t *apitype.Timeline, e *task.Event, clock Clock) {
 	ranges, err := task.ParseRanges(e.Shards)
 	if err != nil {
 		return
@@ -158,16 +162,16 @@ func addToAttempt(t *apitype.Timeline, e *task.Event) {
 				}
 				switch e.Kind {
 				case task.EventCheckpoint:
-					at.Checkpoints = append(at.Checkpoints, e.Clock)
+					at.Checkpoints = append(at.Checkpoints, clock.at(e.Clock))
 					for k := n; k+1 < len(row.Attempts) && row.Attempts[k].State != task.ShardSucceeded.String(); k++ {
 						row.Attempts[k+1].ResumedAt = e.Seq
 					}
 				case task.EventLeaseGrant:
 					at.Granted = task.Moment(e.Wall)
 				case task.EventLeaseExpire:
-					at.Heard = max(e.LastRenewal, at.From)
+					at.Heard = max(clock.at(e.LastRenewal), at.From)
 				case task.EventLeaseRefuse:
-					at.Refused = append(at.Refused, e.Clock)
+					at.Refused = append(at.Refused, clock.at(e.Clock))
 				}
 			}
 		}
@@ -176,13 +180,15 @@ func addToAttempt(t *apitype.Timeline, e *task.Event) {
 }
 
 // addAbsence adds an event about an absent machine or a new leader to a timeline.
-func addAbsence(t *apitype.Timeline, e *task.Event) {
-	if e.Clock > t.To {
+func addAbsence(t *apitype.Timeline, e *task.Event, clock Clock) {
+	when := clock.at(e.Clock)
+	if when > t.To {
 		return
 	}
 	if e.Kind == task.EventLeaderElected {
-		if e.Clock > t.From {
-			t.Leaders = append(t.Leaders, apitype.TimelineLeader{At: e.Clock, Name: e.NodeName})
+		elected := clock.at(e.Clock+1) - 1 // after the pause that the election has ended
+		if elected > t.From {
+			t.Leaders = append(t.Leaders, apitype.TimelineLeader{At: elected, Name: e.NodeName})
 		}
 		return
 	}
@@ -195,24 +201,22 @@ func addAbsence(t *apitype.Timeline, e *task.Event) {
 	away := last >= 0 && m.Away[last].To == 0
 	switch {
 	case !away && e.Kind == task.EventNodeOffline:
-		from := lastContact(t, m, e.Clock)
+		from := lastContact(t, m, clock.silentSince(e.Clock), when)
 		m.Away = append(m.Away, apitype.TimelineAway{From: from, Why: "silent"})
 		for at := range attemptsOn(t, m.ID) {
-			if at.From <= e.Clock && at.To >= e.Clock && task.End(at.State).LostInRestart() {
+			if at.From <= when && at.To >= when && task.End(at.State).LostInRestart() {
 				at.Heard = max(from, at.From)
 			}
 		}
 	case !away && e.Kind == task.EventNodeSleep:
-		m.Away = append(m.Away, apitype.TimelineAway{From: e.Clock, Why: "asleep"})
+		m.Away = append(m.Away, apitype.TimelineAway{From: when, Why: "asleep"})
 	case away && (e.Kind == task.EventNodeOnline || e.Kind == task.EventNodeRegister):
-		m.Away[last].To = e.Clock
+		m.Away[last].To = when
 	}
 }
 
-// lastContact returns when a machine fell silent, which is a minute before the leader marked it as offline. The cluster clock stands still
-// in idle periods, so a minute of it may reach back to a time at which the machine is known to have answered.
-func lastContact(t *apitype.Timeline, m *apitype.TimelineMachine, offline task.Instant) task.Instant {
-	from := max(offline.Add(-plan.RegistrationTTL), 0)
+// lastContact returns when a machine fell silent: at from, unless the timeline shows that it has answered between then and offline.
+func lastContact(t *apitype.Timeline, m *apitype.TimelineMachine, from, offline task.Instant) task.Instant {
 	if len(m.Away) > 0 {
 		from = max(from, m.Away[len(m.Away)-1].To)
 	}

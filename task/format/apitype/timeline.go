@@ -8,8 +8,8 @@ import (
 	"lanjobs/task"
 )
 
-// Timeline says which machine worked on which shard of a job, and when. Its times are those of the cluster clock, so a machine with a
-// wrong clock changes nothing in it.
+// Timeline says which machine worked on which shard of a job, and when. Its times are milliseconds: those of the cluster clock, plus the
+// periods since From in which that clock stood still because there was no leader or nothing ran.
 type Timeline struct {
 	Start    time.Time         `json:"start"` // when the job began
 	From     task.Instant      `json:"from"`
@@ -18,6 +18,8 @@ type Timeline struct {
 	Rows     []TimelineRow     `json:"rows"`
 	LeftOut  int               `json:"left_out,omitempty"` // number of shards not shown; moved and failed shards are shown first
 	Leaders  []TimelineLeader  `json:"leaders,omitempty"`  // changes of leader
+	// Untimed is true if the events no longer say when the cluster clock stood still, or the wall clock was wrong. The times then give only the order.
+	Untimed bool `json:"untimed,omitempty"`
 }
 
 // TimelineMachine is a machine that had a shard of the job.
@@ -76,7 +78,7 @@ type TimelineAttempt struct {
 	Reason      string         `json:"reason,omitempty"`
 	Checkpoints []task.Instant `json:"checkpoints,omitempty"`
 	ResumedAt   uint64         `json:"resumed_at,omitempty"` // number of the checkpoint from which it continued
-	Granted     task.Moment    `json:"granted,omitempty"`    // when the attempt began, by the wall clock; set only in the timeline of a single stage
+	Granted     task.Moment    `json:"granted,omitempty"`    // when the attempt began, by the wall clock, if its event is still stored
 	Refused     []task.Instant `json:"refused,omitempty"`    // times of writes that were refused because the lease had ended
 }
 
@@ -90,28 +92,34 @@ func (t *Timeline) Name(id task.NodeID) string {
 	return string(id)
 }
 
-// Say describes the attempt in words. at formats a time.
-func (a *TimelineAttempt) Say(machine string, at func(task.Instant) string) string {
-	text := machine + " got the task at " + at(a.From)
+// Say describes the attempt in words. format formats a time; if it is nil, the times are left out.
+func (a *TimelineAttempt) Say(machine string, format func(task.Instant) string) string {
+	at := func(task.Instant) string { return "" }
+	lost := ". It stopped answering"
+	if format != nil {
+		at = func(t task.Instant) string { return " at " + format(t) }
+		lost = ". It was last heard from" + at(a.Heard)
+	}
+	text := machine + " got the task" + at(a.From)
 	if a.ResumedAt > 0 {
 		text += fmt.Sprintf(" and continued from checkpoint %d", a.ResumedAt)
 	}
 	switch {
 	case a.To == 0 && a.Heard > 0:
-		text += ". It was last heard from at " + at(a.Heard) + ", and still holds the lease."
+		text += lost + ", and still holds the lease."
 	case a.To == 0:
 		text += ". It is still running."
 	case a.Heard > 0 && task.End(a.State).LostInRestart():
-		text += ". It was last heard from at " + at(a.Heard) + ". The attempt ended at " + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."
+		text += lost + ". The attempt ended" + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."
 	case a.Heard > 0:
-		text += ". It was last heard from at " + at(a.Heard) + ", and the lease ended at " + at(a.To) + "."
+		text += lost + ", and the lease ended" + at(a.To) + "."
 	case a.State == task.ShardSucceeded.String():
-		text += ". It succeeded at " + at(a.To) + "."
+		text += ". It succeeded" + at(a.To) + "."
 	default:
-		text += ". The attempt ended at " + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."
+		text += ". The attempt ended" + at(a.To) + ": " + cmp.Or(a.Reason, a.State) + "."
 	}
 	if len(a.Refused) > 0 {
-		text += " What it reported at " + at(a.Refused[0]) + " came too late and was refused."
+		text += " When it was heard from" + at(a.Refused[0]) + ", the attempt no longer counted."
 	}
 	return text
 }
