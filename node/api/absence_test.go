@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -146,6 +147,45 @@ func TestTimelineOfARestartedMachine(t *testing.T) {
 	c.get("/v1/jobs/hello/timeline").ok(&line)
 	if away := line.Machines[0].Away; len(away) != 1 || away[0].From != cut || away[0].To != c.state.Clock || line.Rows[0].Attempts[0].Heard != cut {
 		t.Errorf("%+v, want a silence from %d", line, cut)
+	}
+}
+
+// The cluster clock stands still without a leader, and while nothing runs.
+func TestTimelineCountsThePausesOfTheClusterClock(t *testing.T) {
+	c := newCluster(t)
+	id := c.submit("name: work\nshards: 2\nrun: x\n")
+	fence := c.grant("n4", id, 0, 0)[0]
+	c.confirm("n4", fence)
+	c.lead(10 * time.Second)
+	c.wall = c.wall.Add(2 * time.Minute)
+	c.do(0, &fsm.Elected{Node: "n2", Term: 8})
+	c.lead(10 * time.Second)
+	c.exit("n4", id, 0, 0, fence, task.Outcome{End: task.EndExited})
+	c.wall = c.wall.Add(time.Hour)
+	c.do(task.Second)
+	c.run("n4", id, 0, 1)
+	for _, query := range []string{"", "?rows=1"} {
+		var line apitype.Timeline
+		c.get("/v1/jobs/work/timeline" + query).ok(&line)
+		since := func(at task.Instant) time.Duration { return at.Sub(line.From).Duration().Round(time.Second) }
+		got := []time.Duration{since(line.Leaders[0].At), since(line.Rows[0].Attempts[0].To), since(line.To)}
+		if want := []time.Duration{130 * time.Second, 140 * time.Second, time.Hour + 140*time.Second}; !slices.Equal(got, want) || line.Untimed {
+			t.Errorf("%q: the election, the first end and the last are at %v, want %v", query, got, want)
+		}
+	}
+}
+
+func TestScheduleIsBlockedWhileItsMachinesAreDrained(t *testing.T) {
+	c := newCluster(t)
+	c.ask("POST", "/v1/jobs", "name: backup\nschedule: {every: 1m}\nrun: echo\n").ok(nil)
+	for i, m := range c.members {
+		c.do(0, &fsm.SetNode{Node: m.ID, Action: fsm.NodeDrain})
+		var s apitype.ScheduleView
+		c.get("/v1/schedules/backup").ok(&s)
+		isBlocked := s.State == view.ScheduleBlocked && strings.Contains(s.Note, "drain")
+		if isBlocked != (i == len(c.members)-1) {
+			t.Errorf("with %d drained machines it is %s: %q; want blocked only with all", i+1, s.State, s.Note)
+		}
 	}
 }
 

@@ -9,6 +9,19 @@ import (
 	"lanjobs/task/format/apitype"
 )
 
+func TestRetryPreviewCountsTheFilesOfFailedTasks(t *testing.T) {
+	c := newCluster(t)
+	job := c.submit("name: work\nretry: {attempts: 1}\nrun: x\n")
+	fence := c.grant("n3", job, 0, 0)[0]
+	c.confirm("n3", fence)
+	c.do(0, &fsm.PutResults{Ref: task.ShardRef{Job: job}, Fence: fence, Files: []task.File{{Name: "half", Size: 1, Sum: task.Sum(strings.Repeat("1", 64))}}, Written: true})
+	c.exit("n3", job, 0, 0, fence, task.Outcome{End: task.EndExited, ExitCode: 1})
+	var preview apitype.RetryPreview
+	if c.ask("POST", "/v1/jobs/work/retry/preview", "{}").ok(&preview); preview.LostFiles != 1 {
+		t.Errorf("got %+v, want one lost file", preview)
+	}
+}
+
 func TestOnlyOperatorsLearnOfWrittenFiles(t *testing.T) {
 	c := newCluster(t)
 	c.letIn()

@@ -276,9 +276,10 @@ func sinceStart(j apitype.JobView) string {
 	return duration.Long(j.AgeSeconds - j.Started.Sub(j.Submitted).Seconds())
 }
 
-// shardTime returns how long the latest attempt of a shard has run, or "".
+// shardTime returns how long the latest attempt of a shard has run. It returns "" for a shard that waits, where that would pass for the wait.
 func shardTime(s *apitype.ShardView) string {
-	if len(s.History) == 0 {
+	waits := s.State == task.ShardPending.String() || s.State == "backoff" || s.State == "waiting"
+	if waits || len(s.History) == 0 {
 		return ""
 	}
 	return took(s.History[len(s.History)-1].Seconds)

@@ -9,6 +9,14 @@ import (
 	"lanjobs/task/text/paste"
 )
 
+func TestWaitingTaskShowsNoTime(t *testing.T) {
+	for state, want := range map[string]string{"pending": "", "backoff": "", "failed": "2m09s"} {
+		if got := shardTime(&apitype.ShardView{State: state, History: []apitype.AttemptView{{Seconds: 129}}}); got != want {
+			t.Errorf("%s: got %q, want %q", state, got, want)
+		}
+	}
+}
+
 func TestProgressBarShowsEveryFinishedPart(t *testing.T) {
 	for n, want := range map[apitype.Counts][]mark{
 		{}:                                  nil,

@@ -29,7 +29,7 @@ func TestAFailedTaskDoesNotWait(t *testing.T) {
 	}
 }
 
-func TestAJobSaysWhatItsTimesLeaveOut(t *testing.T) {
+func TestAJobCallsTheTimesOfItsMachinesReported(t *testing.T) {
 	_, page := visitPage(t, site(hundredMachines()), "/jobs/j7k3q9")
-	mustContain(t, page, "the cluster had no leader", "lost with their machine")
+	mustContain(t, page, "Reported run time", "Reported CPU time")
 }

@@ -19,6 +19,7 @@ import (
 type repeatingAPI struct {
 	*fakeAPI
 	keepable  int
+	lostFiles int          // if set, the retries only replace these files
 	succeeded task.Instant // when the newest success has ended
 	retries   []string     // the query and the body of each
 }
@@ -39,6 +40,9 @@ func (a *repeatingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 		if body.KeepFinished {
 			preview.Notes[0] = "Stage align keeps 3 finished tasks."
 		}
+		if a.lostFiles > 0 {
+			preview.Notes, preview.LostFiles = nil, a.lostFiles
+		}
 		reply = preview
 	case strings.HasSuffix(r.URL.Path, "/retry"):
 		var body []byte
@@ -48,7 +52,7 @@ func (a *repeatingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 		a.retries = append(a.retries, r.URL.RawQuery+string(body))
 		reply = struct{}{}
 	case r.URL.Path == "/v1/jobs":
-		reply = apitype.JobList{Items: []apitype.JobView{{ID: "j1", Stages: make([]apitype.StageView, 2), Shards: apitype.Counts{Failed: 1}}}}
+		reply = apitype.JobList{Items: []apitype.JobView{{ID: "j1", Shards: apitype.Counts{Failed: 1}}}}
 	default:
 		return a.fakeAPI.RoundTrip(r)
 	}
@@ -85,6 +89,16 @@ func TestEachRetryButtonAsksBeforeItRepeatsFinishedWork(t *testing.T) {
 			if w.Code != http.StatusSeeOther || len(api.retries) != 1 || strings.Contains(api.retries[0], "keep_finished") != (answer == "keep") {
 				t.Errorf("%s with the answer %s: status %d after the retries %q", button, answer, w.Code, api.retries)
 			}
+		}
+	}
+}
+
+func TestEachRetryButtonAsksBeforeItReplacesFiles(t *testing.T) {
+	for _, button := range retryButtons {
+		api := &repeatingAPI{fakeAPI: &fakeAPI{role: "operator"}, lostFiles: 2}
+		mustContain(t, post(site(api), button, nil).Body.String(), "2 files")
+		if len(api.retries) > 0 {
+			t.Errorf("%s has retried before the answer: %q", button, api.retries)
 		}
 	}
 }

@@ -146,7 +146,7 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	runs := screen.NewTable("RUN", "STATE", "AFTER", "FOR", "STARTED", "TOOK")
 	for _, r := range s.Runs {
 		took := "-"
-		if r.Started != nil && r.Ended != nil {
+		if r.Started != nil && r.Ended != nil && !r.HadBreak {
 			took = duration.Long(r.Ended.Sub(*r.Started).Seconds())
 		}
 		if r.Idle {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
@@ -60,5 +61,27 @@ func TestAScriptWithATerminalGetsEveryRow(t *testing.T) {
 				t.Errorf("%s, in a script: %t\n%s", line, isScripted, b.out)
 			}
 		}
+	}
+}
+
+func TestDeadListOffersNoRetryThatWouldBeRefused(t *testing.T) {
+	b := newFakeMachine(t)
+	b.api.Reply(apitype.ListDead, func(*http.Request) (list apitype.List[apitype.DeadGroup]) {
+		list.Items = []apitype.DeadGroup{{Name: "exec", Job: "j1", Count: 1, Retry: "lanjobs retry j1", NoRetry: true}}
+		return list
+	})
+	if b.expect(0, "ls", "--dead"); strings.Contains(b.out.String(), "retry") {
+		t.Errorf("got %s, want no retry", b.out)
+	}
+}
+
+func TestRunWithABreakShowsNoLength(t *testing.T) {
+	b := newFakeMachine(t)
+	started := time.Date(2026, 1, 3, 0, 0, 0, 0, time.UTC)
+	b.api.Reply(apitype.GetSchedule.At("nightly"), func(*http.Request) apitype.ScheduleView {
+		return apitype.ScheduleView{Name: "nightly", Runs: []apitype.RunView{{ID: "j1", Started: &started, Ended: new(started.Add(412 * time.Second)), HadBreak: true}}}
+	})
+	if b.expect(0, "schedule", "show", "nightly"); strings.Contains(b.out.String(), "6m52s") {
+		t.Errorf("got %s, want no length", b.out)
 	}
 }

@@ -24,3 +24,14 @@ func TestAFailureNamesEachMachineWithThatError(t *testing.T) {
 		}
 	}
 }
+
+func TestARestartNamesItsMachineOnce(t *testing.T) {
+	c := newCluster(t, stage(nil))
+	c.submit("s", stage(nil))
+	outcome := task.Outcome{End: task.EndGuardDied, Message: "a was restarted, or its lanjobs was killed"}
+	c.do(&fsm.Report{Node: "a", Ended: []task.Report{{Job: "s", Fence: c.grant("s", "a", 0)[0], Outcome: outcome}}})
+	explainer := New(&plan.View{State: c.state, Now: c.state.Clock, Self: "leader", Nodes: c.nodes}, members{})
+	if got := explainer.Last(c.state.Jobs.Get("s").Shard(0, 0)); got != outcome.Message {
+		t.Errorf("got %q, want %q", got, outcome.Message)
+	}
+}

@@ -217,6 +217,9 @@ func (e *Explainer) lastEnding(sh *fsm.Shard) ending {
 	}
 	name := e.Nodes.NameOf(a.Node)
 	how := strings.TrimSuffix(a.Outcome.Brief(), " on "+name) // some stored messages already end with the machine's name
+	if end == task.EndGuardDied && strings.HasPrefix(how, name+" ") {
+		return ending{how: paste.Stored(how)}
+	}
 	return ending{how: paste.Stored(how), on: name}
 }
 

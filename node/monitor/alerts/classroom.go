@@ -65,12 +65,13 @@ func (w wave) text() string {
 }
 
 // waves returns the waves in which several machines went at once. In a classroom, machines that are often off count too: the few others
-// that go with them would each get a message.
+// that go with them would each get a message. Elsewhere, a machine that has announced its stop is not lost.
 func (l *scan) waves(leftOut func(*fsm.Node) bool) (waves []wave) {
 	inClassroom := isClassroom(l.State)
 	off := slices.DeleteFunc(slices.Clone(l.members), func(n *fsm.Node) bool {
 		isOffWithClassroom := inClassroom && !n.Online && !n.Asleep()
-		return leftOut(n) || !missing(n) && !isOffWithClassroom
+		isLost := missing(n) && !n.Stopped()
+		return leftOut(n) || !isLost && !isOffWithClassroom
 	})
 	slices.SortStableFunc(off, func(a, b *fsm.Node) int { return cmp.Compare(a.Care.Changed, b.Care.Changed) })
 	for _, n := range off {

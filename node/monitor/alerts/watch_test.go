@@ -193,6 +193,13 @@ func TestMachinesLostTogetherShareOneMessage(t *testing.T) {
 	o.expect("", "closed machines_lost")
 }
 
+func TestMachinesThatAnnounceTheirStopAreNotLost(t *testing.T) {
+	o := newOffice(t, "a", "b", "c")
+	o.do(&fsm.SetOnline{Node: "b", Reason: fsm.ReasonStopped}, &fsm.SetOnline{Node: "c", Reason: fsm.ReasonStopped})
+	o.pass(5 * time.Minute)
+	o.expect("", "")
+}
+
 func TestOnlyAlwaysOnMachinesRaiseSilenceAlerts(t *testing.T) {
 	o := newOffice(t, "nas", "pc", "drained")
 	o.do(&fsm.SetNode{Node: "drained", Action: fsm.NodeDrain})

@@ -40,7 +40,8 @@ type LinkView struct {
 // Text returns the rate and the other machine.
 func (l LinkView) Text() string { return task.Bytes(l.BytesPerSecond) + "/s with " + l.Peer }
 
-// ShareView is what one machine has done of a job. Times and memory include unsuccessful attempts, and are left out if not measured.
+// ShareView is what one machine has done of a job. Times and memory are what the machine has reported at the end of its attempts,
+// also of unsuccessful ones. An attempt that still runs, or was lost with its machine, has reported none.
 type ShareView struct {
 	Node            task.NodeID `json:"node"`
 	NodeName        string      `json:"node_name"`
