@@ -66,3 +66,27 @@ func TestViewersGetNoTailThatAnEarlierReleaseMayHaveStored(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpdateOpensNoOutputToViewers(t *testing.T) {
+	for keys, want := range map[string]int{"env: {PASSWORD: hunter2}": 403, "env: {MODE: fast}": 200} {
+		c := newCluster(t)
+		c.letIn()
+		job := c.submit("name: work\nretry: {attempts: 1}\nrun: x\n" + keys + "\n")
+		fence := c.grant("n3", job, 0, 0)[0]
+		c.confirm("n3", fence)
+		c.exit("n3", job, 0, 0, fence, task.Outcome{End: task.EndExited, ExitCode: 1})
+		var spec task.Spec
+		c.get("/v1/jobs/work/spec?format=json").ok(&spec)
+		spec.Stages[0].Env = nil
+		data, err := spec.CanonicalJSON()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a := c.asClient("operator", "operator", "POST", "/v1/jobs/work/retry", `{"spec":`+string(data)+`}`); a.status != 200 {
+			t.Fatalf("%s: the update got %d %s", keys, a.status, a.body)
+		}
+		if a := c.asClient("viewer", "viewer", "GET", "/v1/jobs/work/items", ""); a.status != want {
+			t.Errorf("%s: after its removal a viewer gets %d %s, want %d", keys, a.status, a.body, want)
+		}
+	}
+}
