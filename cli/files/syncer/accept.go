@@ -13,7 +13,7 @@ import (
 // survives a move or a copy of the folder, and ends when the content changes.
 
 // acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names, reviews them again, and empties that
-// list. If one of those names matches no doubt, it clears none and returns a usage error.
+// list. If one of those names is no folder and matches no doubt, it clears none and returns a usage error.
 func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 	if len(pl.inv.Accept) == 0 {
 		return nil
@@ -49,13 +49,15 @@ func (pl *planner) acceptDoubts(ctx context.Context, orphans []*Step) error {
 
 // resultsInDoubt returns the manifest paths of the results that a step's doubt concerns. Its verdict names only the first of them.
 func (pl *planner) resultsInDoubt(s *Step) (paths []string) {
-	results := pl.manifest.get(s.source.path).results
+	e := pl.manifest.get(s.source.path)
+	results := e.results
 	if s.Action == Adopt {
 		results = s.destinationSnapshots()
 	}
 	for _, r := range results {
 		there, err := pl.scanner.fileAt(r.path)
-		if err == nil && (there.path == s.doubted || there.Size == 0 || s.verdict.Kind == Unfinished) {
+		isTooSmall := there.Size == 0 || pl.inv.hasShrunk(&e, r, there.Size)
+		if err == nil && (there.path == s.doubted || isTooSmall || s.verdict.Kind == Unfinished) {
 			paths = append(paths, r.path)
 		}
 	}
@@ -78,7 +80,7 @@ func (pl *planner) accept(ctx context.Context, s *Step, paths []string) {
 	}
 	e := pl.manifest.get(s.source.path)
 	e.results = task.Map(e.results, asDelivered)
-	if s.verdict.Kind == Unfinished {
+	if s.verdict.Kind == Unfinished || s.verdict.Kind == Shrunk { // after Shrunk, no result is as a stopped task has left it
 		e.stopped = ""
 	}
 	e.note = verdict{accepted: s.verdict.accepted || s.verdict.Kind == CutSource, source: s.verdict.source}.String()
@@ -112,18 +114,17 @@ func (l acceptList) covers(path string) (isCovered bool) {
 	return isCovered
 }
 
-// checkAllUsed returns a usage error for the first name that has covered no doubt.
+// checkAllUsed returns a usage error for the first name that has covered no doubt. A folder need not cover any, so that a script can accept
+// whatever an optimiser has shrunk there.
 func (l acceptList) checkAllUsed() error {
 	for _, file := range l.files {
-		if !l.isUsed[WithoutLinks(file.Path)] {
-			return NothingToAccept(file.Name)
+		if !l.isUsed[WithoutLinks(file.Path)] && !isDir(file.Path) {
+			return &exit.Error{Code: exit.BadUsage, Detail: "--accept " + task.ShowFile(file.Name) + ": no result there is in doubt. Nothing was accepted or started.",
+				Hint: "To list the results in doubt, write --dry-run instead of --accept."}
 		}
 	}
 	return nil
 }
 
-// NothingToAccept returns the usage error for a value of --accept that covers no doubt.
-func NothingToAccept(name string) error {
-	return &exit.Error{Code: exit.BadUsage, Detail: "--accept " + task.ShowFile(name) + ": no result there is in doubt. Nothing was accepted or started.",
-		Hint: "To list the results in doubt, write --dry-run instead of --accept."}
-}
+// CheckAcceptWithoutItems checks the values of --accept for a run that has no items, and so no doubts.
+func CheckAcceptWithoutItems(files []File) error { return newAcceptList(files).checkAllUsed() }

@@ -36,7 +36,7 @@
 //	mover         finds the entries of folders and files that have moved (moves.go, filemoves.go)
 //	decide        chooses an item's action (decide.go) from the facts about it (planitem.go); otherjobs.go recognises results of other jobs
 //	collisions.go keeps two items from making the same result, and a result from counting as an item
-//	reviewer      finds results that may be incomplete (doubt.go, verdict.go, markers.go, stopped.go, truncation.go)
+//	reviewer      finds results that may be incomplete (doubt.go, verdict.go, markers.go, stopped.go, shrunk.go, truncation.go)
 //	accept.go     settles the doubts that the user has accepted
 //	readiness.go  holds back the sources that are still being written
 //

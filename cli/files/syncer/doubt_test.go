@@ -40,7 +40,7 @@ func TestVerdictDoesNotOutlastAChangeThatAnEarlierReleaseHasSeen(t *testing.T) {
 	w := syncedWorld(t, "%.out")
 	w.checker = textChecker{}
 	w.wantRun(Summary{Done: 1})
-	w.write("a.out", "w(")
+	w.write("a.out", "w(123")
 	w.checker = nil
 	w.wantRun(Summary{Done: 1})
 	w.checker = textChecker{}

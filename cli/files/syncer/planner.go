@@ -124,7 +124,7 @@ func (pl *planner) review(ctx context.Context) error {
 // redoDoubtful plans the items with doubtful results anew, if the user has asked to make such results again.
 func (pl *planner) redoDoubtful(ctx context.Context) {
 	for i, s := range pl.plan.Steps {
-		if s.verdict.IsAboutResult() && pl.cfg.redoesDoubtful() {
+		if s.verdict.IsRedoneByForce() && pl.cfg.redoesDoubtful() {
 			pl.owners.load()
 			pl.plan.Steps[i] = pl.planItem(ctx, s.Item, true)
 		}

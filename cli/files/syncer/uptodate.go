@@ -86,7 +86,7 @@ func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
 		if err != nil || r.withChangeTag(now) != r {
 			return resultsTouched
 		}
-		isSuspect = isSuspect || r.isUnexpectedlyEmpty(now.Size, e.Size)
+		isSuspect = isSuspect || r.isUnexpectedlyEmpty(now.Size, e.Size) || sf.inv.hasShrunk(e, r, now.Size)
 	}
 	if isSuspect {
 		return needsReview
