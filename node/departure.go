@@ -28,7 +28,7 @@ const (
 type Departure struct {
 	Vote     bool
 	AllTasks bool // also the tasks that lose their work; otherwise they wait for the node to return (worker.Leave)
-	// KeepsTasks is apitype.StopBody.KeepsTasks. AllTasks overrides it.
+	// KeepsTasks keeps a task that catches SIGTERM but shows no sign of saving its work, because the node returns at once. AllTasks overrides it.
 	KeepsTasks bool
 }
 
@@ -47,7 +47,7 @@ func (d Departure) keep() worker.Keep {
 func (c *Core) DepartureFor(next host.StopReason) Departure {
 	switch next {
 	case host.Restarts:
-		return Departure{}
+		return Departure{KeepsTasks: true}
 	case host.StaysOff:
 		return Departure{Vote: true, AllTasks: true}
 	}

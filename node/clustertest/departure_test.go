@@ -116,6 +116,9 @@ func TestWhatAStopKeeps(t *testing.T) {
 			if votes := slices.Contains(c.voting(), m.id); votes != w.keepsVote || d.AllTasks {
 				t.Errorf("%+v: votes %v, stops all tasks %v", w, votes, d.AllTasks)
 			}
+			if want := w.next == host.Restarts; d.KeepsTasks != want {
+				t.Errorf("%+v: keeps the tasks that only clean up at SIGTERM: %v, want %v", w, d.KeepsTasks, want)
+			}
 		})
 	}
 }
