@@ -21,6 +21,7 @@ func rmCommand() *command.Command {
 		Name: "rm", Operands: "[JOB…]", Max: -1, Short: "delete finished jobs with their output and files",
 		Long: `All machines delete them; one that sleeps does so when it wakes. Files that another job has too stay, and so do your originals,
 the audit log, the job's schedule and its values of shard_key. A name means the newest job of that name.
+A script needs --yes to delete several jobs, or results that nobody has fetched.
   lanjobs rm score
   lanjobs rm --yes $(lanjobs ls -o name --state cancelled)
   lanjobs rm --older-than 30d
@@ -89,7 +90,7 @@ func findJobToDelete(ctx context.Context, c *command.Call, ref string) (*apitype
 	return j, nil
 }
 
-// confirmRm asks before several jobs are deleted. At a terminal it also asks if one job may not be what the person means to lose.
+// confirmRm asks before several jobs or unfetched results are deleted. At a terminal it also asks if a name may mean another job.
 func confirmRm(ctx context.Context, c *command.Call, jobs []*apitype.JobView) error {
 	j, warning := jobs[0], ""
 	if i := slices.IndexFunc(jobs, hasUnfetched); i >= 0 {
@@ -104,7 +105,11 @@ func confirmRm(ctx context.Context, c *command.Call, jobs []*apitype.JobView) er
 	if warning == "" {
 		return nil
 	}
-	return c.ConfirmIfAsked(ctx, fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State))
+	question := fmt.Sprintf("%sDelete %s %s (%s) with its output and files?", warning, j.Name, j.ID, j.State)
+	if hasUnfetched(j) {
+		return c.Confirm(ctx, question)
+	}
+	return c.ConfirmIfAsked(ctx, question)
 }
 
 func hasUnfetched(j *apitype.JobView) bool {

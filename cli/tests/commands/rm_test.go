@@ -46,6 +46,28 @@ func TestRmAsksBeforeItLosesSomethingUnexpected(t *testing.T) {
 	}
 }
 
+func TestScriptNeedsYesToDeleteUnfetchedResults(t *testing.T) {
+	b := newFakeMachine(t)
+	var deleted []string
+	b.api.on(apitype.DeleteJob, b.api.findJob, func(j *fakeJob, _ *http.Request) apitype.JobView {
+		deleted = append(deleted, j.view.Name)
+		return j.view
+	})
+	for name, state := range map[string]task.JobState{"unfetched": task.JobSucceeded, "fetched": task.JobSucceeded, "running": task.JobRunning} {
+		j := &b.api.add(task.Spec{Name: name}).view
+		j.State, j.HasResults, j.Shards.Succeeded, j.Fetched = state, true, 1, name == "fetched"
+	}
+
+	b.expect(exit.BadUsage, "rm", "unfetched")
+	b.wants("stderr", b.err.String(), "confirm with --yes")
+	b.expect(exit.Conflict, "rm", "running")
+	b.expect(exit.Done, "rm", "fetched")
+	b.expect(exit.Done, "rm", "unfetched", "--yes")
+	if want := []string{"fetched", "unfetched"}; !slices.Equal(deleted, want) {
+		t.Errorf("deleted %v, want %v", deleted, want)
+	}
+}
+
 func TestRmTrustsTheClockOnlyIfAPersonDoes(t *testing.T) {
 	for _, c := range []struct {
 		typed    string // "" means a script with --yes

@@ -68,7 +68,7 @@ var releasedQuestions = map[string]int{
 	"cli/command/kind.go":                      1,
 	"cli/commands/jobs/cancel.go":              1,
 	"cli/commands/jobs/retrypreview.go":        2,
-	"cli/commands/jobs/rm.go":                  2,
+	"cli/commands/jobs/rm.go":                  3,
 	"cli/commands/jobs/rmold.go":               2,
 	"cli/commands/jobs/scheduledraft.go":       1,
 	"cli/commands/machines/node.go":            1,
