@@ -13,6 +13,7 @@ const (
 	UnsentForSetup             // Names has patterns for the files that the setup needs
 	UnreceivedFile             // Names has the stages that have it as a result
 	UnkeptFile                 // Names has the stage that writes it, and then the file
+	UnknownOrigin              // Names has an earlier stage that may make it
 	ShellVariables             // Names has the environment variables
 	ActivePython               // Names has the path of a program in the active environment
 	SharedPython               // Names has the arguments of pip install

@@ -43,6 +43,8 @@ func (j *Job) fix(f Finding) string {
 		return "To receive them, add to  " + filesFrom(f.Names...) + j.fetchByName(f.Names)
 	case UnkeptFile:
 		return fmt.Sprintf("To pass it on, add to  %s  here, and in %s to  results: %s", filesFrom(f.Names[0]), f.Names[0], jobfile.AsList(f.Names[1:]))
+	case UnknownOrigin:
+		return "If an earlier stage makes it, add it to the results of that stage, and name that stage here, as in  " + filesFrom(f.Names...)
 	case ShellVariables:
 		return "To pass that on, add: " + paste.Words(SetFlags(f.Names)...)
 	case ActivePython:

@@ -54,10 +54,16 @@ func (f *privateFolder) explain(said output) []Finding {
 	if len(f.lacks(missed)) > 0 {
 		return f.lacks(slices.Concat(inputs, missed)) // the task would fail at the other inputs next
 	}
-	if said.endsAtMissingFile() && !f.getsWholeFolder() {
-		return []Finding{f.job.unknownFile()}
+	if !said.endsAtMissingFile() {
+		return nil
 	}
-	return nil
+	if source := f.possibleSource(); source != "" {
+		return []Finding{unknownOrigin(source)}
+	}
+	if f.getsWholeFolder() {
+		return nil
+	}
+	return []Finding{f.job.unknownFile()}
 }
 
 // unknownFile returns the finding for a missing file that the guess cannot name.

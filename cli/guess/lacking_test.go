@@ -67,6 +67,23 @@ func TestAFailedTaskIsToldWhichFileItLacks(t *testing.T) {
 	}
 }
 
+func TestAMissingFileOfUnknownOriginMayBeFromAnEarlierStage(t *testing.T) {
+	dir := newProject(t)
+	const hidden = "stages:\n- {name: a, run: ./make}\n"
+	for _, c := range []struct{ job, output, want string }{
+		{hidden + "- {name: b, run: ./use}", pythonLacks + "'made.csv'", "files: [{from: a}]"},
+		{"files: [., venv/pyvenv.cfg]\n" + hidden + "- {name: b, run: ./use}", pythonLacks + "'made.csv'", "files: [{from: a}]"},
+		{hidden + "- {name: b, run: ./use, needs: []}", pythonLacks + "'made.csv'", "files: [{from: a}]"},
+		{hidden + "- {name: m, run: x, results: [n]}\n- {name: b, run: ./use, files: {from: m}}", pythonLacks + "'made.csv'", "files: [{from: a}]"},
+		{"stages:\n- {name: a, run: ./make, results: ['p-*.tsv']}\n- {name: b, run: cat *.tsv}", "cat: '*.tsv': No such file or directory", "files: [{from: a}]"},
+		{"stages:\n- {name: a, run: ./make, workdir: /srv}\n- {name: b, run: ./use}", pythonLacks + "'made.csv'", unnamed},
+	} {
+		if got := lacksOf(t, dir, c.job, c.output); !strings.Contains(got, c.want) {
+			t.Errorf("%s\nafter %q: got %q, want a note with %q", c.job, c.output, got, c.want)
+		}
+	}
+}
+
 func TestAFailureWithAnotherCauseGetsNoHint(t *testing.T) {
 	dir := newProject(t)
 	const fit = "run: python3 train.py out.txt\nfiles: [train.py]"

@@ -53,7 +53,7 @@ func (f *privateFolder) unreceived(names []string) Finding {
 		makers = appendNew(makers, f.makerOf(name).Name)
 	}
 	slices.SortFunc(makers, func(a, b string) int { return f.job.Spec.Stage(a) - f.job.Spec.Stage(b) })
-	what := fmt.Sprintf("the task needs %s, but the results of %s do not reach it: needs passes no files.",
+	what := fmt.Sprintf("the task needs %s, but the results of %s do not reach it, because each stage starts in a folder of its own.",
 		shortList(task.Map(names, task.ShowFile)), shortList(makers))
 	if slices.ContainsFunc(names, f.isOldResult) {
 		what += " It gets an old copy from the job's folder instead."
@@ -79,4 +79,25 @@ func (f *privateFolder) writerOf(name string) *task.StageSpec {
 func unkept(name string, writer *task.StageSpec) Finding {
 	what := fmt.Sprintf("the task needs %s of the stage %s, but each stage starts in a folder of its own.", task.ShowFile(name), writer.Name)
 	return Finding{Kind: UnkeptFile, What: what, Names: []string{writer.Name, name}}
+}
+
+// possibleSource returns an earlier stage that could pass a file on to the task, or "". It prefers the latest whose results the task lacks.
+func (f *privateFolder) possibleSource() (source string) {
+	if f.isSetup {
+		return ""
+	}
+	spec := f.job.Spec
+	for _, st := range spec.Stages[:spec.Stage(f.Name)] {
+		isReceived := slices.Contains(f.FileStages(), st.Name)
+		if st.Workdir == "" && (source == "" || !isReceived) {
+			source = st.Name
+		}
+	}
+	return source
+}
+
+// unknownOrigin returns the finding for a missing file that may be the user's own, or that of an earlier stage such as source.
+func unknownOrigin(source string) Finding {
+	const what = "each stage starts in a folder of its own. If the missing file is one of yours, add it to the key files."
+	return Finding{Kind: UnknownOrigin, What: what, Names: []string{source}}
 }

@@ -2,7 +2,6 @@ package jobfile
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -18,7 +17,7 @@ type matcher struct {
 	remarks  *remarks
 	folder   *jobFolder
 	repeated bool             // Options.Repeated
-	earlier  []task.StageSpec // the stages before the one whose shards are made now
+	stages   []task.StageSpec // those that are built so far
 }
 
 // expand returns the files that match patterns, sorted and without duplicates. They are absolute if the pattern is.
@@ -68,8 +67,8 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 			}
 		case !isOtherSpelling(omitted[i], out):
 			advice := whereLooked(base, patterns[i])
-			if maker := m.makerOf(patterns[i]); field == "shards.files" && maker != "" {
-				advice += fmt.Sprintf("; for a task for each result of the stage %s, use shards.from: write shards: {from: %s}", maker, AsValue(maker))
+			if ofStage := m.stageAdvice(s, field, patterns[i]); ofStage != "" {
+				advice += "; " + ofStage
 			}
 			what := "matches no file"
 			if field == "shards.files" && glob.TakesFolders(patterns[i]) {
@@ -80,22 +79,6 @@ func (m *matcher) expand(s *scope, field, base string, patterns []string) []stri
 	}
 	m.remarks.addOmissions(slices.Concat(omitted...), out)
 	return slices.Compact(out)
-}
-
-// makerOf returns the earlier stage whose results a pattern most likely means, or "" if none has results.
-func (m *matcher) makerOf(pattern string) (latest string) {
-	overlaps := func(result string) bool {
-		return glob.Match(result, pattern) || glob.Match(pattern, result) || strings.HasPrefix(pattern, path.Clean(result)+"/")
-	}
-	for _, st := range slices.Backward(m.earlier) {
-		if slices.ContainsFunc(st.Results, overlaps) {
-			return st.Name
-		}
-		if latest == "" && len(st.Results) > 0 {
-			latest = st.Name
-		}
-	}
-	return latest
 }
 
 // matchesFolders reports whether a pattern would match with a final slash.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"slices"
 
 	"lanjobs/task"
@@ -137,6 +138,9 @@ func (b *shardBuilder) readList(s *scope, key, name string, read func(io.Reader)
 		return say(err.Error(), b.folder.disk.hint())
 	}
 	f, err := openRegular(fsys, file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return say(reason(err), b.matcher.listAdvice(s, key, name))
+	}
 	if err != nil {
 		return say(reason(err), "")
 	}

@@ -128,7 +128,11 @@ func (c *checker) earlier(stages []task.StageSpec, i int, field, value, stage st
 		}
 		c.report(fmt.Sprintf("%s: the stage %s may still be running when this one starts", what, names.Quote(stage)), hint, field, "needs")
 	case value == stage && len(stages[index].Results) == 0:
-		c.report(what+": that stage declares no results", `add results: ["out/*"] to that stage. To make a task for each line of a named output instead, write shards: {from: `+stage+".NAME}", field)
+		advice := "name the files to pass on in that stage: results: [FILE]"
+		if field == "shards.from" {
+			advice += ". To make a task for each line of a named output instead, write shards: {from: " + stage + ".NAME}"
+		}
+		c.report(what+": that stage declares no results", advice, field)
 	}
 }
 
