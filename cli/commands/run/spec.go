@@ -47,9 +47,6 @@ func (e *Executor) commandSpec(ctx context.Context) (*task.Spec, error) {
 	e.unanswered = job.Unanswered()
 	e.inputOrder = job.Listed
 	e.usesOtherFolders = job.UsesOtherFolders()
-	if e.request.ActsAsProgram() { // only its program decides its exit code
-		job.Spec.Stages[0].Strict = false
-	}
 	if e.scheduleRequest != nil { // people know the work by the name of its schedule
 		job.Spec.Name = cmp.Or(e.scheduleRequest.Name, job.Spec.Name)
 	}

@@ -15,6 +15,7 @@ import (
 	"lanjobs/cli/terminal/screen"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/text/lazy"
 )
 
 // electionWait is how long the request for the end of a program is repeated. Its work must not be lost to a change of the leader.
@@ -71,7 +72,7 @@ func failureOf(job *apitype.JobView, shard *apitype.ShardView, goos string) *exi
 	}
 	last := &shard.History[len(shard.History)-1]
 	detail := exit.Sentence(fmt.Sprintf("%s %s failed on %s: %s", job.Name, job.ID, last.NodeName, screen.OneLine(apitype.NameSignal(last.Reason))))
-	hasExited := last.ExitCode != nil && *last.ExitCode != 0 && !hasBadOutputFile(last)
+	hasExited := last.ExitCode != nil && *last.ExitCode != 0 && !isOverruled(last)
 	switch end := task.End(last.State); {
 	case hasExited && hasReadOnlyHint(last): // the program's own error cannot name the fix
 		return ProgramError(*last.ExitCode, detail)
@@ -96,9 +97,12 @@ func exitOf(code int, detail, goos string) *exit.Error {
 	return ProgramError(max(lowByte, 1), detail)
 }
 
-// hasBadOutputFile reports whether the exit code of an attempt is the one that its node gives to a success with an invalid LANJOBS_OUTPUT.
-func hasBadOutputFile(a *apitype.AttemptView) bool {
-	return *a.ExitCode == task.DataError && strings.Contains(a.Reason, "LANJOBS_OUTPUT")
+// overruledExit matches the reason that a node gives when it fails a success, for example because it had to kill work in the background.
+var overruledExit = lazy.Regexp(`\bexit \d+, but `)
+
+// isOverruled reports whether the exit code of an attempt comes from its node, and not from its program.
+func isOverruled(a *apitype.AttemptView) bool {
+	return *a.ExitCode == task.DataError && overruledExit().MatchString(a.Reason)
 }
 
 // hasReadOnlyHint reports whether an attempt has failed in a container that lanjobs has made read-only.

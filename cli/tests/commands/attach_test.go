@@ -84,6 +84,8 @@ func TestAttachExitsAsItsProgram(t *testing.T) {
 	}
 	badOutput := exited(task.DataError)
 	badOutput.Reason = "exit 65: exit 0, but its LANJOBS_OUTPUT file is invalid"
+	cutWork := exited(task.DataError)
+	cutWork.Reason = "exit 65: exit 0, but it left programs that still ran after stop_grace, so lanjobs killed them: gzip"
 	for name, c := range map[string]struct {
 		last        apitype.AttemptView
 		code, lines int
@@ -94,6 +96,8 @@ func TestAttachExitsAsItsProgram(t *testing.T) {
 		"a code of Windows":      {exited(0x100), 1, 1},
 		"exit 0 of a failed job": {exited(0), 125, 1},
 		"invalid outputs":        {badOutput, 125, 1},
+		"work that was cut":      {cutWork, 125, 1},
+		"exit 65":                {exited(task.DataError), 65, 0},
 		"a signal":               {ended(task.EndSignal, 139, ""), 139, 1},
 		"no program":             {ended(task.EndStartFailed, 127, "no program x"), 127, 1},
 		"not executable":         {ended(task.EndStartFailed, 126, "x: permission denied"), 126, 1},
@@ -147,8 +151,8 @@ func TestAttachKeepsArgumentsAndStartsOnce(t *testing.T) {
 			if !slices.Equal(got, words) || strings.HasPrefix(st.Command[3], "~") || st.OnStop != want || b.err.String() != "" {
 				t.Errorf("%q: command %q, on_stop %q, stderr %q", flags, st.Command, st.OnStop, b.err)
 			}
-			if st.Strict {
-				t.Errorf("%q: the stage is strict, so a helper that the program leaves would change its exit code", flags)
+			if !st.Strict {
+				t.Errorf("%q: the stage is not strict, so work that is cut short would give exit code 0", flags)
 			}
 		})
 	}

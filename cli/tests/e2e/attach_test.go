@@ -195,3 +195,27 @@ func TestProcAttachedSaysWhyItsProgramHasNotExited(t *testing.T) {
 		}
 	}
 }
+
+func TestProcAttachedLosesNoWorkInSilence(t *testing.T) {
+	t.Parallel()
+	l := harness.NewLab(t)
+	l.Found("a")
+	const leavesWork = "tail -f /dev/null >/dev/null 2>&1 &"
+	// The shell waits until the daemon has its own session.
+	const leavesDaemon = `: "$(setsid sh -c 'exec >/dev/null 2>&1; ` + leavesWork + `')"`
+	for _, c := range []struct {
+		setup, script string
+		code          int
+		says          string
+	}{
+		{"true", leavesWork, 125, "killed them: tail"},
+		{"true", leavesWork + " exit 3", 3, ""},
+		{"true", leavesDaemon, 0, ""},
+		{"false | cat", "true", 125, "pipeline"},
+	} {
+		_, diag, code := l.CLI(l.Nodes[0], "", "run", "--attach", "--set", "stop_grace=1s", "--setup", c.setup, "--", "sh", "-c", c.script)
+		if code != c.code || !strings.Contains(diag, c.says) {
+			t.Errorf("%+v: got exit code %d and %q", c, code, diag)
+		}
+	}
+}
