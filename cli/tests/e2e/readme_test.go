@@ -42,6 +42,12 @@ func TestNetReadmeExamples(t *testing.T) {
 	mini.run("for result in holiday-small.mp4 a.mp3 b.mp3; do ffprobe -v error $result; done", "", 0)
 }
 
+// Each line of the logs of followReadme is one word, which stands for an address.
+func TestNetReadmePipeline(t *testing.T) {
+	mini := followReadme(t, "A pipeline", func(terminals map[string]userTerminal) { terminals["mini"].run("mkdir logs; cd logs", "", 0) })
+	mini.run(`sort *.log | uniq -c | sort -rn | cmp - visitors.txt && test ! -e "day 1.log.ips"`, "", 0)
+}
+
 // variesInReadme matches the machine that happened to get a task, and the size of a file.
 var variesInReadme = regexp.MustCompile(`\bnas\b|[\d.]+ [kM]B`)
 

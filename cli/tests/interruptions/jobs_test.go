@@ -141,7 +141,7 @@ var excuses = []struct {
 	places []place
 }{
 	{"it makes no files", []place{
-		{file: "count.yaml"}, {"README.md", "--schedule"}, {"README.md", "--anywhere"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
+		{file: "count.yaml"}, {"README.md", "--schedule"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
 		{"shards.md", "name: greet"}, {"shards.md", "name: sums"}, {"shards.md", "name: welcome"},
 		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP_NUM"}, {"environment.md", "printenv OMP_SCHEDULE"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
@@ -155,7 +155,7 @@ var excuses = []struct {
 		{file: "sources.yaml"},
 	}},
 	{"a job that is played does the same", []place{
-		{"README.md", "--each"},
+		{"README.md", "--each"}, {"README.md", "name: visitors"},
 		{"tutorial.md", "--on nas"}, {"tutorial.md", "--schedule"}, {"schedules.md", "tesseract"}, {"tasks.md", "task next"}, {"tests.md", "go test"},
 	}},
 	{"the name of its file has the fence, so no two runs are equal", []place{{"shards.md", "make_part"}}},
