@@ -36,7 +36,6 @@ func Notes(w jobfile.Writing) []string {
 				out = append(out, fmt.Sprintf("the item %s has %s", names.Quote(st.Items[i]), cmp.Or(names.Hidden(st.Items[i]), "a line break")))
 			}
 		}
-		out = append(out, s.HeaderNotes...)
 		out = append(out, placeholderNotes(spec, st)...)
 		out = append(out, textNotes(st)...)
 		out = append(out, imageNotes(st)...)

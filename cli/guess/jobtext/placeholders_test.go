@@ -25,7 +25,7 @@ func TestAPlaceholderInAJobFileGetsANote(t *testing.T) {
 		`command: [python3, -c, 'x = {}']`:                "",
 		`run: echo ${#} ${file} {other} {a,b}`:            "",
 	} {
-		_, text := said("shards: {csv: t.csv}\n"+work, withFiles("t.csv"))
+		_, text := said("shards: {csv: t.csv, header: true}\n"+work, withFiles("t.csv"))
 		if _, note, found := strings.Cut(text, "In a job file write "); found != (want != "") || !strings.HasPrefix(note, want) {
 			t.Errorf("%s: want %q, got %s", work, want, text)
 		}

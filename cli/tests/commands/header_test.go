@@ -67,3 +67,30 @@ func TestAScheduleDoesNotStoreHeaderAndItsEditDoesNotAsk(t *testing.T) {
 		}
 	}
 }
+
+func TestAJobFileThatNamesNoHeadingMustSayWhatTheFirstRowIs(t *testing.T) {
+	b := newEditMachine(t, "", `-- wc`)
+	b.write("t.csv", people)
+	const undecided = "name: rows\nshards: {csv: t.csv}\nrun: ./fit\n"
+	b.write("job.yaml", undecided)
+	for _, line := range []string{"submit -q job.yaml", "run job.yaml", "run --schedule 1h job.yaml"} {
+		b.expect(exit.BadUsage, strings.Fields(line)...)
+		b.wants("stderr", b.err.String(), "add header: true")
+	}
+
+	b.write("job.yaml", strings.Replace(undecided, "t.csv", "t.csv, header: true", 1))
+	b.expect(exit.Done, "run", "--name", "rows", "--schedule", "1h", "job.yaml")
+	b.write("job.yaml", undecided) // as a schedule of an earlier release has it
+	if code := b.types("lanjobs schedule edit rows --set timeout=1h"); code != exit.Done {
+		t.Errorf("schedule edit: got exit code %d and %q, want 0", code, b.err)
+	}
+	b.env[origin.ArgumentsVar] = origin.EncodeArguments([]string{"job.yaml"})
+	b.expect(exit.Done, "run", "--detach", "job.yaml")
+}
+
+func TestTheJobFileOfATypedTableCanBeSubmitted(t *testing.T) {
+	b := newFakeMachine(t)
+	b.write("t.csv", people)
+	b.write("job.yaml", quick(t, b, "--csv", "t.csv", "--header", "--", "sh", "-c", "./fit {}").Source)
+	b.expect(exit.Done, "submit", "job.yaml")
+}

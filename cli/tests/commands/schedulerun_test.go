@@ -84,7 +84,7 @@ func TestLineThatSendsTheFilesOfItsItemsCanBeScheduled(t *testing.T) {
 	}
 	for _, hasItems := range []bool{true, false} {
 		b := newFakeMachine(t)
-		b.write("job.yaml", "name: j\nshards: {csv: rows.csv}\nreports: [out.xml]\nrun: date\n")
+		b.write("job.yaml", "name: j\nshards: {csv: rows.csv, header: true}\nreports: [out.xml]\nrun: date\n")
 		b.write("rows.csv", "")
 		b.write("own.yaml", "name: j\nshards: {csv: rows.csv}\nfiles: ['{f}']\nrun: date\n")
 		b.write("list", "")

@@ -29,7 +29,7 @@ func TestTablesWithANamedSeparatorOrNoHeader(t *testing.T) {
 		{";", "sep=;\na;b\n", "a,b"},
 	} {
 		list, err := ReadTable(strings.NewReader(c.text), TableOptions{NoHeader: true, Separator: c.separator})
-		if err != nil || strings.Join(list.Items, " ") != c.want || list.Columns[0] != "1" || list.HeaderNote() != "" {
+		if err != nil || strings.Join(list.Items, " ") != c.want || list.Columns[0] != "1" || list.HeaderLine != 0 {
 			t.Errorf("%q by %q: %+v, %v", c.text, c.separator, list, err)
 		}
 	}

@@ -27,14 +27,10 @@ type List struct {
 	Renamed    string   // a note about the variables whose names are hard to guess
 }
 
-// HeaderNote says which row of a table was taken as the header. It is for a job that names no heading, whose author may not know that a
-// row is missing. It returns "" if the list has no header.
-func (l *List) HeaderNote() string {
-	if l.HeaderLine == 0 {
-		return ""
-	}
-	return fmt.Sprintf("line %d (%s) is taken as the header, and does not run. If it is data, add %s", l.HeaderLine,
-		wording.FirstFew(task.Map(l.Headings, task.ShowFile), 5, ", "), sayNoHeader)
+// HeaderDoubt quotes the row that was taken as the header, for the error of a job that names no heading.
+func (l *List) HeaderDoubt() string {
+	const maxShown = 5
+	return fmt.Sprintf("line %d (%s) may be a header or data", l.HeaderLine, wording.FirstFew(task.Map(l.Headings, task.ShowFile), maxShown, ", "))
 }
 
 // Error says why a list is refused. What reads well after the name of the list.

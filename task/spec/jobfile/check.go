@@ -18,6 +18,8 @@ type checker struct {
 	places keyPlaces
 	folder *jobFolder
 	now    time.Time
+
+	assumesHeader bool // Options.AssumesHeader
 }
 
 func (c checker) check(spec *task.Spec, f *file) {
@@ -27,6 +29,9 @@ func (c checker) check(spec *task.Spec, f *file) {
 		c.refuseClashes(spec, f)
 		c.refuseProgramText(spec, f)
 		c.refuseFailureBehindCleanup(spec, f)
+		if !c.assumesHeader {
+			c.refuseUncertainHeaders(spec, f)
+		}
 	}
 }
 

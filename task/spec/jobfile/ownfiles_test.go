@@ -22,7 +22,7 @@ func withSamples(t *testing.T, rows string) Options {
 	return o
 }
 
-const ofTable = "run: x\nshards: {csv: t.csv}\nfiles: "
+const ofTable = "run: x\nshards: {csv: t.csv, header: true}\nfiles: "
 
 // filesByPosition describes what each item gets alone, and then what all get.
 func filesByPosition(spec *task.Spec) string {

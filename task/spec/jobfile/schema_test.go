@@ -56,6 +56,7 @@ var trialsByKey = map[string]keyTrial{
 	"setup_files":                 {beside: "setup: x"},
 	"shards.colsep":               {"':'", "','", "shards: {csv: a, header: false}"},
 	"shards.columns":              {beside: "shards: {from: a.parts}"},
+	"shards.csv":                  {beside: "shards: {header: true}"},
 	"shards.header":               {beside: "shards: {csv: a}"},
 	"shards.range":                {"0-9", "0-8", "shards: {size: 5}"},
 	"shards.size":                 {beside: "shards: {range: 0-9}"},

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode"
 
 	"lanjobs/task"
 	"lanjobs/task/spec/itemlist"
@@ -30,9 +31,6 @@ func (b *shardBuilder) readTable(s *scope, st *task.StageSpec, name string) []st
 	st.Headings = table.KeptHeadings()
 	if column, found := table.Column(st.WeightColumn); found {
 		st.WeightColumn = column
-	}
-	if note := table.HeaderNote(); note != "" && b.places[join(s.path, "shards.header")] == nil {
-		s.headerNote = name + ": " + note
 	}
 	if s.values["shards.size"] != nil { // a script that the job does not carry may read them
 		b.remarks.addLeftOut(validate.NoCellsInBatch)
@@ -74,12 +72,34 @@ func (b *shardBuilder) checkTableKeys(s *scope) {
 	}
 }
 
-// headerNotes says which row of a table was taken as the header, unless the stage names a heading and so shows that its author knows.
-func headerNotes(s *scope, spec *task.Spec, st *task.StageSpec) []string {
-	if s.headerNote == "" || len(s.ownPatterns) > 0 || slices.ContainsFunc(task.ItemVarsIn(TextsOf(spec, st)...), st.HasRowVar) {
-		return nil
+// refuseUncertainHeaders refuses a table if nothing shows that its first row is a header, because a data row taken for one would never run.
+func (c checker) refuseUncertainHeaders(spec *task.Spec, f *file) {
+	for i, s := range f.stages {
+		st := &spec.Stages[i]
+		isUndecided := s.table != nil && s.table.HeaderLine > 0 && s.values["shards.header"] == nil
+		if st.Strict && isUndecided && !namesHeading(s, spec, st) {
+			c.diags.refuse(join(s.path, "shards.csv"), "shards.csv: the job names no heading, so "+s.table.HeaderDoubt(),
+				"if it is the header, add header: true beside csv; if it is data, add header: false")
+		}
 	}
-	return []string{s.headerNote}
+}
+
+// namesHeading reports whether a stage refers to a column of its table by the heading, and not only by its number.
+func namesHeading(s *scope, spec *task.Spec, st *task.StageSpec) bool {
+	patterns, _ := s.values["files"].([]string)
+	if slices.ContainsFunc(task.ItemVarsIn(slices.Concat(TextsOf(spec, st), patterns)...), st.HasRowVar) {
+		return true
+	}
+	weights, _ := s.nearest("shards.weights").(string)
+	named := []string{weights}
+	for _, placeholder := range inBraces().FindAllString(strings.Join(patterns, "\n"), -1) {
+		name, _ := cutPart(strings.Trim(placeholder, "{}"))
+		named = append(named, name)
+	}
+	return slices.ContainsFunc(named, func(name string) bool {
+		_, isColumn := s.table.Column(name)
+		return isColumn && strings.ContainsFunc(name, unicode.IsLetter)
+	})
 }
 
 // TextsOf returns all texts that may name the variables of a stage: its own, and the files that the job carries.

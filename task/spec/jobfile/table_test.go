@@ -57,7 +57,12 @@ func TestATableWithoutAHeaderLosesNoRowInSilence(t *testing.T) {
 		keys, run, says string
 		shards          int
 	}{
-		{"", "./x", "line 1 (file, n) is taken as the header", 2},
+		{"", "./x", "line 1 (file, n) may be a header or data", 0},
+		{"", "x $LANJOBS_ITEM", "add header: false", 0},
+		{"", "x\nfiles: ['{1}']", "add header: true", 0},
+		{", weights: 2", "x", "add header: true", 0},
+		{"", "x\nfiles: ['{file}']", "", 2},
+		{", weights: n", "x", "", 2},
 		{"", "x $LANJOBS_ITEM_N", "", 2},
 		{", header: true", "x", "", 2},
 		{", header: false", "x $LANJOBS_ITEM_2", "", 3},
@@ -65,7 +70,7 @@ func TestATableWithoutAHeaderLosesNoRowInSilence(t *testing.T) {
 		{"", "x $LANJOBS_ITEM_2", "shards.header: false", 0},
 		{", colsep: ',|;'", "x", "regular expression", 0},
 	} {
-		spec, text := said("shards: {csv: t.csv"+c.keys+"}\nrun: "+c.run, withFiles("t.csv"))
+		spec, text := said("shards: {csv: t.csv"+c.keys+"}\nrun: "+c.run, withFiles("t.csv", "a/clip.mov", "b/clip.mov"))
 		if (spec == nil) != (c.shards == 0) || spec != nil && spec.Stages[0].Shards != c.shards || !strings.Contains(text, c.says) || c.says == "" && text != "" {
 			t.Errorf("%+v: %s", c, text)
 		}
@@ -111,7 +116,7 @@ func TestWeightsFromAColumn(t *testing.T) {
 	for _, c := range []struct{ shards, set, message string }{
 		{"csv: p.csv, weights: lr", "", ""},
 		{"csv: p.csv, weights: LR", "", ""},
-		{"csv: p.csv, weights: 1", "", ""},
+		{"csv: p.csv, header: true, weights: 1", "", ""},
 		{"csv: p.csv", "lr", ""},
 		{"csv: p.csv, weights: cost", "", "no such column"},
 		{"csv: p.csv, weights: name", "", `row 1 has "a b"`},

@@ -22,9 +22,8 @@ type Writing struct {
 
 // StageWriting says how a stage is written.
 type StageWriting struct {
-	HasItems, HasFiles, HasLines bool     // which key of shards gives the list
-	Lines                        string   // the value of shards.lines
-	HeaderNotes                  []string // which row of a table was taken as its header
+	HasItems, HasFiles, HasLines bool   // which key of shards gives the list
+	Lines                        string // the value of shards.lines
 	Run, Setup                   WrittenScript
 }
 
@@ -51,8 +50,8 @@ func writingOf(found *diagnostics, spec task.Spec, f *file, folder *jobFolder, o
 	if found.places["schedule.timezone"] == nil {
 		w.UnnamedZone = o.Zone
 	}
-	for i, s := range f.stages {
-		stage := StageWriting{HeaderNotes: headerNotes(s, &spec, &spec.Stages[i]), Run: writtenScript(found, s, "run"), Setup: writtenScript(found, s, "setup")}
+	for _, s := range f.stages {
+		stage := StageWriting{Run: writtenScript(found, s, "run"), Setup: writtenScript(found, s, "setup")}
 		_, stage.HasItems = s.values["shards.items"]
 		_, stage.HasFiles = s.values["shards.files"]
 		stage.Lines, stage.HasLines = s.values["shards.lines"].(string)

@@ -1,17 +1,12 @@
 package typed
 
 import (
-	"fmt"
 	"slices"
 
 	"lanjobs/cli/command"
 	"lanjobs/cli/commands/run/request"
 	"lanjobs/task"
-	"lanjobs/task/text/wording"
 )
-
-// maxHeadingsShown is how many cells of the first row an error quotes.
-const maxHeadingsShown = 5
 
 // checkHeader rejects a --csv request that does not show whether the first row is a header, because a data row taken for a header would
 // never run. A scheduled run assumes a header, since nobody is there to choose.
@@ -20,9 +15,7 @@ func (f *jobFile) checkHeader(c *command.Call, req *request.Request, l *list) er
 	if l.HeaderLine == 0 || expectsHeader || request.IsLauncher(c) {
 		return nil
 	}
-	cells := wording.FirstFew(task.Map(l.Headings, task.ShowFile), maxHeadingsShown, ", ")
-	return l.usageError(fmt.Sprintf("the command names no heading, so line %d (%s) may be a header or data", l.HeaderLine, cells),
-		"If it is the header, add --header. If it is data, add --no-header.")
+	return l.usageError("the command names no heading, so "+l.HeaderDoubt(), "If it is the header, add --header. If it is data, add --no-header.")
 }
 
 // usesColumnVar reports whether words refer to a column's environment variable, such as $LANJOBS_ITEM_TOWN.

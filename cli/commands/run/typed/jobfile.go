@@ -147,8 +147,8 @@ func shardsOf(req *request.Request, l *list) shards {
 	case req.List.Repeat == request.EachFile:
 		s.Files = l.patterns
 	}
-	if req.List.Table.NoHeader {
-		s.Header = new(false)
+	if s.CSV != "" || req.List.Table.NoHeader {
+		s.Header = new(!req.List.Table.NoHeader)
 	}
 	return s
 }
