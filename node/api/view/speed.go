@@ -49,8 +49,8 @@ func (v *View) linksOf(id task.NodeID) (links []apitype.LinkView) {
 
 // sharesOf returns what each machine has done of a job, the largest share first.
 func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
+	successes := 0 // more than succeeded, if a retry has discarded some
 	for i := range j.Stages {
-		done := v.doneByMachine(j, &j.Stages[i])
 		for _, s := range j.Stages[i].Shares {
 			at := slices.IndexFunc(out, func(x apitype.ShareView) bool { return x.Node == s.Node })
 			if at < 0 {
@@ -58,7 +58,8 @@ func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
 				out = append(out, apitype.ShareView{Node: s.Node, NodeName: v.Nodes.NameOf(s.Node)})
 			}
 			x := &out[at]
-			x.Done += done[s.Node]
+			x.Done += s.Succeeded
+			successes += s.Succeeded
 			x.RunSeconds += s.Run.Seconds()
 			x.CPUSeconds += s.CPU.Seconds()
 			x.TransferSeconds += s.Transfer.Seconds()
@@ -66,31 +67,10 @@ func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
 		}
 	}
 	for i := range out {
-		out[i].Share = float64(out[i].Done) / float64(max(succeeded, 1))
+		out[i].Share = float64(out[i].Done) / float64(max(succeeded, successes, 1))
 	}
 	slices.SortFunc(out, func(a, b apitype.ShareView) int { return cmp.Or(b.Done-a.Done, cmp.Compare(a.NodeName, b.NodeName)) })
 	return out
-}
-
-// doneByMachine counts the successful shards of a stage on each machine.
-func (v *View) doneByMachine(j *fsm.Job, st *fsm.Stage) map[task.NodeID]int {
-	done := map[task.NodeID]int{}
-	successes := 0
-	for _, s := range st.Shares {
-		done[s.Node] = s.Succeeded
-		successes += s.Succeeded
-	}
-	mayCountDiscarded := j.WasActedOn() || successes > int(st.Counts[task.ShardSucceeded]) // a share keeps the successes from before a retry
-	if !mayCountDiscarded {
-		return done
-	}
-	clear(done)
-	for k := range st.Len() {
-		if sh := st.At(k); sh.State == task.ShardSucceeded && sh.Tries > 0 {
-			done[v.Nodes.At(sh.Node).Info.ID]++
-		}
-	}
-	return done
 }
 
 // leastCompared is the run time below which a comparison would show only overhead.

@@ -22,10 +22,11 @@ func TestSpeedsAndSharesAreRelative(t *testing.T) {
 	j := &fsm.Job{Stages: make([]fsm.Stage, 2)}
 	j.Stages[0].Shares = []fsm.Share{{Node: "nas", Succeeded: 1}, {Node: "pc", Succeeded: 2, CPU: task.Second, PeakMB: 9}}
 	j.Stages[1].Shares = []fsm.Share{{Node: "pc", Succeeded: 1, CPU: task.Second, PeakMB: 5}}
-	j.Stages[0].Counts[task.ShardSucceeded] = 3
-	j.Stages[1].Counts[task.ShardSucceeded] = 1
 	want := apitype.ShareView{Node: "pc", NodeName: "pc", Done: 3, Share: 0.75, CPUSeconds: 2, PeakMB: 9}
 	if got := v.sharesOf(j, 4); len(got) != 2 || got[0] != want {
 		t.Errorf("shares: %+v", got)
+	}
+	if got := v.sharesOf(j, 2); got[0].Share != 0.75 || got[1].Share != 0.25 {
+		t.Errorf("shares after two tasks have run again: %+v", got)
 	}
 }
