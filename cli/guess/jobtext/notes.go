@@ -51,7 +51,7 @@ func Notes(w jobfile.Writing) []string {
 			out = append(out, "$"+task.SetupDirVar+" is not set, because stage "+st.Name+" has no setup")
 		}
 		run := s.Run.Node
-		if line := unguardedPipe(st); line > 0 && run != nil {
+		if line := jobfile.UnguardedPipe(st); line > 0 && run != nil {
 			where := fmt.Sprintf("line %d", run.Line+line)
 			if s.Run.IsSet {
 				where = "--set run"
@@ -213,21 +213,3 @@ func lostComments(variables []jobfile.WrittenVariable) []string {
 	}
 	return out
 }
-
-// unguardedPipe returns the line of a script, counted from 1, in which the failure of a command before a pipe is ignored; 0 if there is
-// none. It ignores commands such as echo, whose failure hardly matters.
-func unguardedPipe(st *task.StageSpec) int {
-	mayBeSh := st.Shell == "auto" || st.Shell == "sh"
-	if !mayBeSh || shell.IsStrict(st) || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
-		return 0
-	}
-	for _, pipe := range shell.OutlineOf(st.Run).Pipes {
-		if !slices.Contains(harmless, pipe.Program) {
-			return pipe.Line
-		}
-	}
-	return 0
-}
-
-// harmless lists programs whose failure in a shell pipeline is not worth a warning.
-var harmless = []string{"lanjobs", "echo", "printf", "yes", "seq", "true", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}

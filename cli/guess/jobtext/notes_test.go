@@ -41,7 +41,7 @@ func TestNotesWarnAboutLikelyMistakes(t *testing.T) {
 		"shell: sh\nrun: |\n  case $x in\n  a|b) ls;;\n  esac":               nil,
 		"shell: sh\nrun: \"grep 'a|b' x\"":                                   nil,
 		"run: 'cd /tmp\n  ls -l'":                                            {`"cd /tmp ls -l"`},
-		"run: |\n  #!/bin/bash\n  pg_dump x | gzip":                          {"(line 4)"},
+		"run: |\n  #!/bin/sh\n  pg_dump x | gzip":                            {"(line 4)"},
 		"run: |\n  #!/usr/bin/env python3\n  a | b":                          nil,
 		"shell: sh\nrun: |\n  #!/bin/bash\n  a":                              {"shell: auto"},
 		"shell: bash\nrun: |\n  #!/bin/sh\n  a":                              nil,

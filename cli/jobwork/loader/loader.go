@@ -29,7 +29,7 @@ type Loader struct {
 	Upload       bool              // all files are sent at once
 	Local        bool              // the job runs in this process, so the node of this machine needs no leader
 	Repeated     bool              // a schedule repeats the command, so an empty list is no error
-	IsOfSchedule bool              // the command line is that of an existing schedule; see jobfile.Options.AssumesHeader
+	IsOfSchedule bool              // the command line is that of an existing schedule; see jobfile.Options.WasAccepted
 	TimesFrom    jobfile.TimesFrom
 	// Stored is set if the command submits the schedules of its files. It returns those that a file would replace, by name.
 	Stored func(context.Context, *File) map[string]*task.Spec
@@ -178,7 +178,7 @@ func LoadText(ctx context.Context, name string, text []byte, options jobfile.Opt
 func (l *Loader) Options(ctx context.Context, dir string) jobfile.Options {
 	ignored := func(folder string) ([]string, bool, error) { return gitIgnored(ctx, folder) }
 	return jobfile.Options{Dir: dir, ResultDir: l.intoDir(), FS: os.DirFS, Ignored: ignored, Set: l.Set, ValuesDir: l.Call.Input.Dir, Resolve: resolveValue,
-		MachineVar: l.machineVar(ctx), Now: l.Call.Clock.Wall(), Zone: LocalZone(), Repeated: l.Repeated, TimesFrom: l.TimesFrom, AssumesHeader: l.IsOfSchedule}
+		MachineVar: l.machineVar(ctx), Now: l.Call.Clock.Wall(), Zone: LocalZone(), Repeated: l.Repeated, TimesFrom: l.TimesFrom, WasAccepted: l.IsOfSchedule}
 }
 
 // machineVar returns a function that looks up a variable in the local node's env.NAME labels. The function queries the node on

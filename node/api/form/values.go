@@ -199,7 +199,7 @@ func (f *Form) followEarlier(o *jobfile.Options) {
 		return p
 	})
 	o.Lenient = !kept.IsStrict()
-	o.AssumesHeader = true
+	o.WasAccepted = true
 	o.Earlier, o.Set = func(string) *task.Spec { return &kept }, map[string]string{}
 	for _, kv := range origin.Of(f.earlier).Variables() {
 		o.Set["env."+kv.Name] = kv.Value

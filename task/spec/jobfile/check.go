@@ -19,7 +19,7 @@ type checker struct {
 	folder *jobFolder
 	now    time.Time
 
-	assumesHeader bool // Options.AssumesHeader
+	assumesHeader bool // Options.WasAccepted
 }
 
 func (c checker) check(spec *task.Spec, f *file) {

@@ -68,6 +68,36 @@ func (b *builder) refuseSavingTrap(s *scope, st *task.StageSpec) {
 	}
 }
 
+// refuseUnguardedPipe makes a script with a #! line for bash choose whether a pipe may hide a failure. Such a script does not get the strict
+// shell, because it must work as it does elsewhere.
+func (b *builder) refuseUnguardedPipe(s *scope, st *task.StageSpec) {
+	if b.o.WasAccepted || shell.WrittenFor(st) != "bash" {
+		return
+	}
+	if line := UnguardedPipe(st); line > 0 {
+		b.refuseLine(s, "run", line, "this pipe hides a failure: with a #! line, bash sees only the exit code of its last command",
+			"below the #! line, write  set -o pipefail  to fail if any command of a pipe does, or  set +o pipefail  to ignore that")
+	}
+}
+
+// UnguardedPipe returns the line of a script, counted from 1, in which the failure of a command before a pipe is ignored; 0 if there is
+// none. It leaves out harmless commands such as echo.
+func UnguardedPipe(st *task.StageSpec) int {
+	mayBeSh := st.Shell == "auto" || st.Shell == "sh"
+	if !mayBeSh || shell.IsStrict(st) || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
+		return 0
+	}
+	for _, pipe := range shell.OutlineOf(st.Run).Pipes {
+		if !slices.Contains(harmless, pipe.Program) {
+			return pipe.Line
+		}
+	}
+	return 0
+}
+
+// harmless lists programs whose failure in a shell pipeline hardly matters.
+var harmless = []string{"lanjobs", "echo", "printf", "yes", "seq", "true", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}
+
 // refuseLine records an error about a line of the script that a key has. The first line has number 1.
 func (b *builder) refuseLine(s *scope, key string, line int, problem, fix string) {
 	path := b.places.owner(s, key)

@@ -60,6 +60,25 @@ func TestRefusalOfATypedSetupHasItsFixInTheMessage(t *testing.T) {
 	}
 }
 
+func TestPipeUnderAFirstLineForBashMustChoosePipefail(t *testing.T) {
+	const bash, pipe = "run: |\n  #!/bin/bash\n  ", "pg_dump db | gzip"
+	expectRefusals(t, map[string][]string{
+		bash + "a\n  " + pipe:                      {"5:3 ", "set -o pipefail", "set +o pipefail"},
+		"run: |\n  #!/usr/bin/env bash\n  " + pipe: {"4:3 "},
+
+		bash + "set -euo pipefail\n  " + pipe: nil,
+		bash + "set +o pipefail\n  " + pipe:   nil,
+		bash + "echo a | gzip":                nil,
+		bash + "a || b":                       nil,
+		"shell: bash\n" + bash + pipe:         nil,
+		"shell: sh\n" + bash + pipe:           nil,
+		"run: |\n  #!/bin/sh\n  " + pipe:      nil,
+	})
+	if got := refusalOf(bash+pipe, Options{WasAccepted: true}); got != "" {
+		t.Errorf("a job that was accepted before is refused: %s", got)
+	}
+}
+
 func TestTrapThatSavesNeedsAtStop(t *testing.T) {
 	const trap = "trap 'lanjobs task checkpoint; exit 75' TERM"
 	expectRefusals(t, map[string][]string{
