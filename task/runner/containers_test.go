@@ -46,10 +46,19 @@ func TestContainers(t *testing.T) {
 		"unmounted": containerLeavesFiles, "other CPU": containerCannotExec,
 		"refused checkpoints": containerRefusesCheckpoints,
 		"read-only":           containerIsReadOnly, "scratch": containerHasScratch, "writable": containerStaysWritable, "install": containerInstallsPackages,
-		"rescue": containerRescuesMovedFile,
+		"rescue": containerRescuesMovedFile, "umask": containerGetsTheUmask,
 		"pull":   containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
+	}
+}
+
+func containerGetsTheUmask(t *testing.T, _ *podmantest.Podman) {
+	b := newTestRunner(t)
+	spec := inImage(script("umask"))
+	spec.Umask = 0o077
+	if x, e := b.run(spec); b.log(x, "stdout") != "0077\n" {
+		t.Errorf("got the umask %q, want 077: %+v", b.log(x, ""), e.Outcome)
 	}
 }
 
