@@ -25,17 +25,21 @@ func (r *record) noteSecrets(found *preflight.Program, err error) {
 	} else if err == nil {
 		r.masker.Add(found.Secrets...)
 		if found.LacksSecrets {
-			r.isUnmaskable = true
+			r.lacksSecrets = true
 		}
 	}
-	hasSecrets := r.isUnmaskable || len(r.masker.Values()) > 0
+	hasSecrets := r.isUnmaskable || r.lacksSecrets || len(r.masker.Values()) > 0
 	if hasSecrets && !r.IsMasked { // once the command runs, others read the field
 		r.IsMasked = true
 	}
 }
 
-// hasLostSecrets reports whether the attempt has values to mask that this process does not know.
-func (r *record) hasLostSecrets() bool { return r.isUnmaskable || r.masker == nil && r.IsMasked }
+// hasLostSecrets reports whether the attempt has values to mask that this process does not know. The unknown secrets of another stage
+// count only if lanjobs may have handed them over. Otherwise one env file would hide why any later task on another machine has failed.
+func (r *record) hasLostSecrets() bool {
+	mayHaveGotSecrets := r.lacksSecrets && r.hasGotValues.Load()
+	return r.isUnmaskable || mayHaveGotSecrets || r.masker == nil && r.IsMasked
+}
 
 var (
 	quotation      = lazy.Regexp(`"(\\.|[^"\\])*("|$)`)
@@ -94,4 +98,16 @@ func (b watchedBackend) Progress(ctx context.Context, as *task.Assignment, text 
 		text = progressNumber().FindString(text)
 	}
 	return b.Backend.Progress(ctx, as, rec.maskMessage(text))
+}
+
+// Inputs implements endpoint.Backend.
+func (b watchedBackend) Inputs(ctx context.Context, as *task.Assignment, stage, name string, missing bool) ([]task.Input, error) {
+	b.attempt.record.hasGotValues.Store(true)
+	return b.Backend.Inputs(ctx, as, stage, name, missing)
+}
+
+// StateGet implements endpoint.Backend.
+func (b watchedBackend) StateGet(ctx context.Context, as *task.Assignment, key string) (value []byte, version uint64, err error) {
+	b.attempt.record.hasGotValues.Store(true)
+	return b.Backend.StateGet(ctx, as, key)
 }

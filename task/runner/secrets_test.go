@@ -47,21 +47,25 @@ func TestAReportQuotesNoSecret(t *testing.T) {
 
 func TestAReportQuotesNoSecretOfAnotherStage(t *testing.T) {
 	t.Parallel()
+	needPrograms(t, "curl")
 	b := newTestRunner(t)
 	here := []string{b.file("db.env", "OF_FILE=hunter2\n")}
 	elsewhere := []string{filepath.Join(t.TempDir(), "db.env")}
 	for name, c := range map[string]struct {
 		other task.StageSpec
+		asks  string // the path in the task API
 		want  string
 	}{
-		"a variable":                   {task.StageSpec{Name: "login", Env: []task.KV{{Name: "OF_ENV", Value: "hunter2"}}}, "${OF_ENV}\n"},
-		"a file":                       {task.StageSpec{Name: "login", EnvFiles: here}, "${OF_FILE}\n"},
-		"a file on another machine":    {task.StageSpec{Name: "login", EnvFiles: elsewhere}, ""},
-		"a file of a parallel stage":   {task.StageSpec{Name: "sign", EnvFiles: here}, "${OF_FILE}\n"},
-		"such a file elsewhere":        {task.StageSpec{Name: "sign", EnvFiles: elsewhere}, "hunter2\n"},
-		"a stage that has not yet run": {task.StageSpec{Name: "deploy", EnvFiles: here, Needs: []string{task.DefaultStage}}, "hunter2\n"},
+		"a variable":                   {task.StageSpec{Name: "login", Env: []task.KV{{Name: "OF_ENV", Value: "hunter2"}}}, "inputs/login", "${OF_ENV}\n"},
+		"a file":                       {task.StageSpec{Name: "login", EnvFiles: here}, "inputs/login", "${OF_FILE}\n"},
+		"a file on another machine":    {task.StageSpec{Name: "login", EnvFiles: elsewhere}, "inputs/login", ""},
+		"that file, and the state":     {task.StageSpec{Name: "login", EnvFiles: elsewhere}, "state/token", ""},
+		"that file, but no values":     {task.StageSpec{Name: "login", EnvFiles: elsewhere}, "task", "hunter2\n"},
+		"a file of a parallel stage":   {task.StageSpec{Name: "sign", EnvFiles: here}, "inputs/login", "${OF_FILE}\n"},
+		"such a file elsewhere":        {task.StageSpec{Name: "sign", EnvFiles: elsewhere}, "inputs/login", "hunter2\n"},
+		"a stage that has not yet run": {task.StageSpec{Name: "deploy", EnvFiles: here, Needs: []string{task.DefaultStage}}, "inputs/login", "hunter2\n"},
 	} {
-		spec := script("echo hunter2; false")
+		spec := script(`curl -s -o /dev/null --unix-socket "$LANJOBS_SOCKET" http://task/v1/` + c.asks + "; echo hunter2; false")
 		spec.Stages[0].Needs = []string{"fetch"}
 		spec.Stages = []task.StageSpec{{Name: "login"}, {Name: "fetch", Needs: []string{"login"}}, spec.Stages[0]}
 		if c.other.Name == "login" {
