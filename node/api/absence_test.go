@@ -175,16 +175,16 @@ func TestTimelineCountsThePausesOfTheClusterClock(t *testing.T) {
 	}
 }
 
-func TestScheduleIsBlockedWhileItsMachinesAreDrained(t *testing.T) {
+func TestScheduleSaysThatItsMachinesAreDrained(t *testing.T) {
 	c := newCluster(t)
 	c.ask("POST", "/v1/jobs", "name: backup\nschedule: {every: 1m}\nrun: echo\n").ok(nil)
 	for i, m := range c.members {
 		c.do(0, &fsm.SetNode{Node: m.ID, Action: fsm.NodeDrain})
 		var s apitype.ScheduleView
 		c.get("/v1/schedules/backup").ok(&s)
-		isBlocked := s.State == view.ScheduleBlocked && strings.Contains(s.Note, "drain")
-		if isBlocked != (i == len(c.members)-1) {
-			t.Errorf("with %d drained machines it is %s: %q; want blocked only with all", i+1, s.State, s.Note)
+		areAllDrained := i == len(c.members)-1
+		if s.State != view.ScheduleActive || strings.Contains(s.Note, "drain") != areAllDrained {
+			t.Errorf("with %d drained machines it is %s: %q; want active, and a note only with all", i+1, s.State, s.Note)
 		}
 	}
 }

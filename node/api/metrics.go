@@ -71,7 +71,7 @@ func (h *metricHandlers) state(q *request) *observe.Cluster {
 func scheduleState(v *view.View, s *fsm.Schedule) observe.ScheduleState {
 	shown := v.ScheduleView(s, 1)
 	out := observe.ScheduleState{Name: s.Name, Missed: s.Missed, LastSuccess: view.WallTime(s.Succeeded)}
-	if len(shown.Next) > 0 && shown.State != view.SchedulePaused {
+	if len(shown.Next) > 0 && shown.State == view.ScheduleActive {
 		out.Next = &shown.Next[0].Due
 	}
 	if i := slices.IndexFunc(shown.Runs, func(r apitype.RunView) bool { return r.State.Final() }); i >= 0 {

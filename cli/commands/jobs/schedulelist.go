@@ -43,7 +43,7 @@ func scheduleRow(c *command.Call, s *apitype.ScheduleView) []any {
 		next = s.Next[0].Local
 		here = screen.LocalTime(s.Next[0].Due)
 	}
-	if len(s.Next) > 0 && s.State == "active" {
+	if len(s.Next) > 0 && s.State != "paused" {
 		in = duration.Short(s.Next[0].Due.Sub(c.Clock.Wall()).Seconds())
 	}
 	lastRun := screen.Cell{Text: "-"}

@@ -236,7 +236,7 @@ func shareTable(shares []apitype.ShareView) screen.Table {
 		}
 		return duration.Fine(seconds)
 	}
-	t := screen.NewTable("NODE", "SHARDS", "SHARE", "REPORTED RUN TIME", "REPORTED CPU TIME", "PEAK MEMORY")
+	t := screen.NewTable("NODE", "SHARDS", "SHARE", "RUN TIME", "CPU TIME", "PEAK MEMORY")
 	for _, s := range shares {
 		t.Add(s.NodeName, s.Done, s.Percent(), measured(s.RunSeconds), measured(s.CPUSeconds), cmp.Or(screen.Optional("%d MiB", s.PeakMB), "-"))
 	}

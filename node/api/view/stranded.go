@@ -52,15 +52,15 @@ func (v *View) isStranded(s *fsm.Schedule) bool {
 	return false
 }
 
-// isDrained reports whether a schedule has a stage whose machines are all drained. It is false for a stranded schedule, which has a notice.
-func (v *View) isDrained(s *fsm.Schedule) bool {
+// lacksMachine reports whether a schedule is stranded, or has a stage whose machines are all drained.
+func (v *View) lacksMachine(s *fsm.Schedule) bool {
 	members := v.startedMembers()
 	for i := range s.Spec.Stages {
 		takesWork := func(m task.NodeInfo) bool {
 			return !v.Nodes.Get(m.ID).Draining && fsm.Fits(&m, s.Spec.Queue, &s.Spec.Stages[i])
 		}
 		if !slices.ContainsFunc(members, takesWork) {
-			return len(members) > 0 && !v.isStranded(s)
+			return len(members) > 0
 		}
 	}
 	return false
