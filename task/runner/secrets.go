@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"sync/atomic"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
@@ -24,20 +25,27 @@ func (r *record) noteSecrets(found *preflight.Program, err error) {
 		r.masker.Add(bad.Secrets...)
 	} else if err == nil {
 		r.masker.Add(found.Secrets...)
-		if found.LacksSecrets {
-			r.lacksSecrets = true
+		if found.LacksSecrets && r.hasGotValues == nil {
+			r.hasGotValues = &atomic.Bool{}
 		}
 	}
-	hasSecrets := r.isUnmaskable || r.lacksSecrets || len(r.masker.Values()) > 0
+	hasSecrets := r.isUnmaskable || r.hasGotValues != nil || len(r.masker.Values()) > 0
 	if hasSecrets && !r.IsMasked { // once the command runs, others read the field
 		r.IsMasked = true
+	}
+}
+
+// noteGotValues remembers that the task has asked for the outputs of others, or for the job's state.
+func (r *record) noteGotValues() {
+	if r.hasGotValues != nil {
+		r.hasGotValues.Store(true)
 	}
 }
 
 // hasLostSecrets reports whether the attempt has values to mask that this process does not know. The unknown secrets of another stage
 // count only if lanjobs may have handed them over. Otherwise one env file would hide why any later task on another machine has failed.
 func (r *record) hasLostSecrets() bool {
-	mayHaveGotSecrets := r.lacksSecrets && r.hasGotValues.Load()
+	mayHaveGotSecrets := r.hasGotValues != nil && r.hasGotValues.Load()
 	return r.isUnmaskable || mayHaveGotSecrets || r.masker == nil && r.IsMasked
 }
 
@@ -102,12 +110,12 @@ func (b watchedBackend) Progress(ctx context.Context, as *task.Assignment, text 
 
 // Inputs implements endpoint.Backend.
 func (b watchedBackend) Inputs(ctx context.Context, as *task.Assignment, stage, name string, missing bool) ([]task.Input, error) {
-	b.attempt.record.hasGotValues.Store(true)
+	b.attempt.record.noteGotValues()
 	return b.Backend.Inputs(ctx, as, stage, name, missing)
 }
 
 // StateGet implements endpoint.Backend.
 func (b watchedBackend) StateGet(ctx context.Context, as *task.Assignment, key string) (value []byte, version uint64, err error) {
-	b.attempt.record.hasGotValues.Store(true)
+	b.attempt.record.noteGotValues()
 	return b.Backend.StateGet(ctx, as, key)
 }
