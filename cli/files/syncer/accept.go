@@ -10,7 +10,7 @@ import (
 )
 
 // This file implements --accept. The manifest records an accepted result as if a job had delivered its present content. So the acceptance
-// survives a move or a copy of the folder, and ends when the content changes.
+// survives a move or a copy of the folder, and ends when the content changes. A result that has shrunk is the exception: see asAcceptedEdit.
 
 // acceptDoubts implements --accept: it clears the doubts of the steps and orphans that Invocation.Accept names, reviews them again, and empties that
 // list. If one of those names is no folder and matches no doubt, it clears none and returns a usage error.
@@ -56,7 +56,7 @@ func (pl *planner) resultsInDoubt(s *Step) (paths []string) {
 	}
 	for _, r := range results {
 		there, err := pl.scanner.fileAt(r.path)
-		isTooSmall := there.Size == 0 || pl.inv.hasShrunk(&e, r, there.Size)
+		isTooSmall := there.Size == 0 || pl.inv.hasShrunk(&e, r, there.path, there.Size)
 		if err == nil && (there.path == s.doubted || isTooSmall || s.verdict.Kind == Unfinished) {
 			paths = append(paths, r.path)
 		}
@@ -68,17 +68,20 @@ func (pl *planner) resultsInDoubt(s *Step) (paths []string) {
 // entry.
 func (pl *planner) accept(ctx context.Context, s *Step, paths []string) {
 	slices.Sort(paths)
+	e := pl.manifest.get(s.source.path)
 	asDelivered := func(r snapshot) snapshot {
 		if _, isAccepted := slices.BinarySearch(paths, r.path); !isAccepted {
 			return r
 		}
 		there, _ := pl.scanner.fileAt(r.path) // a file that cannot be read gets no checksum, and stays in doubt
+		if pl.inv.hasShrunk(&e, r, there.path, there.Size) {
+			return r.asAcceptedEdit(there.Stamp)
+		}
 		return snapshot{path: r.path, Size: there.Size, sum: there.checksum(ctx)}.withChangeTag(there.Stamp)
 	}
 	for i, r := range s.results {
 		s.results[i].snapshot = asDelivered(r.snapshot)
 	}
-	e := pl.manifest.get(s.source.path)
 	e.results = task.Map(e.results, asDelivered)
 	if s.verdict.Kind == Unfinished || s.verdict.Kind == Shrunk { // after Shrunk, no result is as a stopped task has left it
 		e.stopped = ""

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lanjobs/node/files/filestore"
 	"lanjobs/task"
 )
 
@@ -58,8 +59,28 @@ func TestAcceptedEditIsKeptWhenItsSourceChanges(t *testing.T) {
 	w.write("a.out", "my")
 	w.wantAccepted(Summary{Done: 1}, "a.out")
 	w.write("a.src", "2")
+	w.wantRun(Summary{Failed: 1, NewlyFailed: 1})
+	w.wantFile("a.out", "my")
+	w.cfg.Force = true
 	w.wantRun(oneMade)
 	w.wantKept("my")
+}
+
+func TestAcceptedEditOfAResultWithoutAChecksumIsStillAnEdit(t *testing.T) {
+	accepted := snapshot{path: "a.out", Size: 4}.asAcceptedEdit(Stamp{Size: 2})
+	there := &file{Stamp: Stamp{Size: 2}, sum: filestore.SumOfText("my"), read: true}
+	if accepted.Size != 2 || there.mayMatch(t.Context(), accepted) {
+		t.Errorf("got %+v, want the new size, and no match with the edited file", accepted)
+	}
+}
+
+func TestResultThatAnotherCommandHasShrunkInPlaceIsNotInDoubt(t *testing.T) {
+	w := syncedWorld(t, "%.out")
+	w.write("a.out", "opt")
+	w.ledger.receipts[w.path("a.out")] = Receipt{Size: 3, Sum: filestore.SumOfText("opt"), IsInPlace: true}
+	w.wantRun(Summary{Done: 1})
+	w.write("a.out", "op")
+	w.wantRun(oneDoubtful)
 }
 
 func TestOneAcceptSettlesAShrunkResultOfAStoppedTask(t *testing.T) {

@@ -82,11 +82,12 @@ func (sf *staleFilter) quickCheck(item Item, e *entry) freshness {
 	}
 	isSuspect := !sf.inv.needsNoReview(e)
 	for _, r := range e.results {
-		now, err := StampOf(sf.paths.abs(r.path))
+		path := sf.paths.abs(r.path)
+		now, err := StampOf(path)
 		if err != nil || r.withChangeTag(now) != r {
 			return resultsTouched
 		}
-		isSuspect = isSuspect || r.isUnexpectedlyEmpty(now.Size, e.Size) || sf.inv.hasShrunk(e, r, now.Size)
+		isSuspect = isSuspect || r.isUnexpectedlyEmpty(now.Size, e.Size) || sf.inv.hasShrunk(e, r, path, now.Size)
 	}
 	if isSuspect {
 		return needsReview
