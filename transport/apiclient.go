@@ -62,7 +62,10 @@ func ReadReply(body io.ReadCloser, reply any) (err error) {
 	case *apitype.Bytes:
 		*reply, err = io.ReadAll(body)
 	default:
-		err = json.NewDecoder(body).Decode(reply)
+		var text []byte
+		if text, err = io.ReadAll(body); err == nil { // a json.Decoder would parse the text once more, to find its end
+			err = json.Unmarshal(text, reply)
+		}
 	}
 	return err
 }

@@ -153,6 +153,9 @@ func (h *jobHandlers) list(_ context.Context, q *request) (*apitype.JobList, err
 		if counts {
 			out.Counts, out.DeadShards = f.count(v.State)
 		}
+		if f.isEmpty() { // the page will be full, and a view is too large to be copied again and again
+			out.Items = slices.Grow(out.Items, min(limit, v.Jobs.Len()))
+		}
 		wasListed := after.passed(&v.Jobs)
 		var last *fsm.Job
 		bytes := 0

@@ -19,8 +19,11 @@ type Cell struct {
 // Cells converts values to the cells of a table row. Values other than a Cell are formatted with fmt.Sprint.
 func Cells(values ...any) []Cell {
 	return task.Map(values, func(v any) Cell {
-		if c, ok := v.(Cell); ok {
-			return c
+		switch v := v.(type) {
+		case Cell:
+			return v
+		case string:
+			return Cell{Text: v}
 		}
 		return Cell{Text: fmt.Sprint(v)}
 	})
