@@ -15,14 +15,16 @@ import (
 // A result folder is delivered file by file, so it may exist and yet be incomplete. The folder therefore gets a receipt of its own, which
 // says whether all files have arrived.
 
+// flatten lets a * of a pattern match across folders: the value of a variable may have slashes, or be the current folder.
+var flatten = strings.NewReplacer("*/", "*", "/", "\x00")
+
 // matchingAncestors returns the ancestor folders of name that a result pattern matches for some item. It returns nil if the pattern has a
 // wildcard besides its variables.
 func matchingAncestors(pattern, name string) (folders []string) {
 	if HasOwnWildcard(pattern) {
 		return nil
 	}
-	flat := strings.NewReplacer("*/", "*", "/", "\x00") // the value of a variable may have slashes, or be the folder .
-	filled := flat.Replace(expandPattern(pattern, nil))
+	filled := flatten.Replace(expandPattern(pattern, nil))
 	for dir := path.Dir(name); dir != "." && dir != "/"; dir = path.Dir(dir) {
 		if glob.Match(filled, strings.ReplaceAll(dir, "/", "\x00")) {
 			folders = append(folders, dir)
