@@ -237,6 +237,7 @@ func (r *syncRun) reportObsolete() {
 
 // ObsoleteWarning tells the user about the files that were moved aside, with or without --sync.
 func ObsoleteWarning(files []string, keptIn replaced.Folder) string {
-	return fmt.Sprintf("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them.",
+	return fmt.Sprintf("lanjobs: warning: moved %s that the command no longer makes to %s: %s. Such files stay there until you delete them. "+
+		"To collect the files of all runs in a folder, end its name in the results with a slash.",
 		wording.Count(len(files), "earlier result"), keptIn.Show(), showPaths(files))
 }

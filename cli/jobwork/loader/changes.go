@@ -92,7 +92,7 @@ func fileKey(path string) string {
 		}
 		words = words[2:]
 	}
-	if words[0] == "strict" { // no key sets it, and all stages have it
+	if words[0] == "strict" || words[0] == "guards_files" { // no key sets them, and all stages have them
 		return "the set of defaults"
 	}
 	if name, ok := specKeys[words[0]]; ok {

@@ -74,7 +74,7 @@ func (b *builder) refuseUnguardedPipe(s *scope, st *task.StageSpec) {
 	if b.o.WasAccepted || shell.WrittenFor(st) != "bash" {
 		return
 	}
-	if line := UnguardedPipe(st); line > 0 {
+	if line := unguardedPipe(st, readsNothing); line > 0 {
 		b.refuseLine(s, "run", line, "this pipe hides a failure: with a #! line, bash sees only the exit code of its last command",
 			"below the #! line, write  set -o pipefail  to fail if any command of a pipe does, or  set +o pipefail  to ignore that")
 	}
@@ -82,21 +82,26 @@ func (b *builder) refuseUnguardedPipe(s *scope, st *task.StageSpec) {
 
 // UnguardedPipe returns the line of a script, counted from 1, in which the failure of a command before a pipe is ignored; 0 if there is
 // none. It leaves out harmless commands such as echo.
-func UnguardedPipe(st *task.StageSpec) int {
+func UnguardedPipe(st *task.StageSpec) int { return unguardedPipe(st, harmless) }
+
+func unguardedPipe(st *task.StageSpec, exempt []string) int {
 	mayBeSh := st.Shell == "auto" || st.Shell == "sh"
 	if !mayBeSh || shell.IsStrict(st) || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
 		return 0
 	}
 	for _, pipe := range shell.OutlineOf(st.Run).Pipes {
-		if !slices.Contains(harmless, pipe.Program) {
+		if !slices.Contains(exempt, pipe.Program) {
 			return pipe.Line
 		}
 	}
 	return 0
 }
 
-// harmless lists programs whose failure in a shell pipeline hardly matters.
-var harmless = []string{"lanjobs", "echo", "printf", "yes", "seq", "true", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}
+// readsNothing lists programs that cannot lose an input in a shell pipeline.
+var readsNothing = []string{"echo", "printf", "yes", "seq", "true"}
+
+// harmless lists programs whose failure in a shell pipeline is worth no note.
+var harmless = append([]string{"lanjobs", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}, readsNothing...)
 
 // refuseLine records an error about a line of the script that a key has. The first line has number 1.
 func (b *builder) refuseLine(s *scope, key string, line int, problem, fix string) {

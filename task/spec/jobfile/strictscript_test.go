@@ -65,6 +65,7 @@ func TestPipeUnderAFirstLineForBashMustChoosePipefail(t *testing.T) {
 	expectRefusals(t, map[string][]string{
 		bash + "a\n  " + pipe:                      {"5:3 ", "set -o pipefail", "set +o pipefail"},
 		"run: |\n  #!/usr/bin/env bash\n  " + pipe: {"4:3 "},
+		bash + "cat /mnt/nas/db | gzip":            {"4:3 "},
 
 		bash + "set -euo pipefail\n  " + pipe: nil,
 		bash + "set +o pipefail\n  " + pipe:   nil,
