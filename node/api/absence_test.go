@@ -65,7 +65,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	cut, commands := c.state.Clock, len(c.commands)
 	c.silence(9 * time.Second)
 
-	const sentence = "pc-win does not answer; its 2 tasks move in 4m49s"
+	const sentence = "pc-win does not answer; its 2 tasks can move to a free slot in 4m49s"
 	want := apitype.Absence{Node: "n4", NodeName: "pc-win", Shards: 2, SeenSeconds: 9, LeaseSeconds: 289, Text: sentence}
 	if c.get("/v1/jobs/work").ok(&j); j.Note != sentence || len(j.Absent) != 1 || j.Absent[0] != want || j.LeftSeconds != nil {
 		t.Errorf("the job: %+v", j)
@@ -73,7 +73,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	if c.get("/v1/jobs/hello").ok(&j); j.Note != "" {
 		t.Errorf("a job on another machine: %q", j.Note)
 	}
-	c.wantWhy("work/why", "main/8-9: pc-win does not answer (last contact 9s ago); the task moves in 4m49s [start or wake pc-win]")
+	c.wantWhy("work/why", "main/8-9: pc-win does not answer (last contact 9s ago); the task can move to a free slot in 4m49s [start or wake pc-win]")
 	var v apitype.ClusterView
 	if c.get("/v1/status").ok(&v); v.Health != apitype.Degraded || !strings.Contains(v.Sentence, "pc-win") || len(v.Notices) != 1 || v.Notices[0] != sentence+"." {
 		t.Errorf("status: %s, %q, %q", v.Health, v.Sentence, v.Notices)
@@ -87,7 +87,7 @@ func TestALostMachineLooksLostEverywhere(t *testing.T) {
 	}
 
 	var n apitype.NodeView
-	if c.ask("POST", "/v1/nodes/pc-win/drain", "{}").ok(&n); n.State != apitype.NodeSilent || n.Absence == nil || n.Note != "draining, its 2 tasks move in 4m48s" {
+	if c.ask("POST", "/v1/nodes/pc-win/drain", "{}").ok(&n); n.State != apitype.NodeSilent || n.Absence == nil || n.Note != "draining, its 2 tasks can move to a free slot in 4m48s" {
 		t.Errorf("drained: %+v", n)
 	}
 	if got := c.why("work/why"); !strings.Contains(got, "does not answer") {
@@ -109,15 +109,15 @@ func TestWhatHappensToTheShardOfALostMachine(t *testing.T) {
 		want   string
 		health string
 	}{
-		{"", nil, "pc-win does not answer; its task moves in 4m40s", apitype.Degraded},
+		{"", nil, "pc-win does not answer; its task can move to a free slot in 4m40s", apitype.Degraded},
 		{"placement: {require: [node=pc-win]}", nil, "its task waits, because no other machine can run it", apitype.Degraded},
 		{"broadcast: true\nplacement: {require: [os=windows]}", nil, "its task waits", apitype.Degraded},
 		{"retry: {lease_losses: 1}", nil, "its task fails in 4m40s", apitype.Degraded},
 		{"", func(c *cluster) { c.do(0, &fsm.CancelJob{Job: "j7k3q9"}) }, "its task counts as stopped in 4m40s; is being cancelled", apitype.Degraded},
-		{"", func(c *cluster) { c.do(0, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep}) }, "pc-win is asleep; its task moves in 4m40s", apitype.Healthy},
-		{"", remove, "pc-win is no longer a member; its task moves in 4m40s", apitype.Healthy},
+		{"", func(c *cluster) { c.do(0, &fsm.SetOnline{Node: "n4", Reason: task.ReasonAsleep}) }, "pc-win is asleep; its task can move to a free slot in 4m40s", apitype.Healthy},
+		{"", remove, "pc-win is no longer a member; its task can move to a free slot in 4m40s", apitype.Healthy},
 		{"broadcast: true\nplacement: {require: [os=windows]}", remove, "its task fails in 4m40s", apitype.Healthy},
-		{"", func(c *cluster) { c.standing = view.Standing{Silence: time.Second, Copy: true} }, "moves 4m40s after the cluster has a leader again", apitype.NoLeader},
+		{"", func(c *cluster) { c.standing = view.Standing{Silence: time.Second, Copy: true} }, "can move to a free slot 4m40s after the cluster has a leader again", apitype.NoLeader},
 	} {
 		c := newCluster(t)
 		c.confirm("n4", c.grant("n4", c.submit("name: work\nrun: echo\n"+x.file+"\n"), 0, 0)...)

@@ -12,6 +12,7 @@ import (
 
 // clusterData is the data of the cluster page: fault tolerance, pairing requests, clients and tokens.
 type clusterData struct {
+	Trouble  *headline // replaces the word "healthy"
 	Survives []failure
 	Waiting  []apitype.PairingView
 	Asked    *apitype.PairingView // the machine or person whose pairing code was just typed
@@ -28,7 +29,7 @@ type failure struct {
 func cluster(v *visit) any { return loadCluster(v) }
 
 func loadCluster(v *visit) clusterData {
-	d := clusterData{Survives: failures(v.Status)}
+	d := clusterData{Trouble: troubleOf(v.Status), Survives: failures(v.Status)}
 	if !v.Admin() || v.Status.Name == "" {
 		return d
 	}

@@ -33,14 +33,16 @@ type overviewData struct {
 	MoreRunning bool
 }
 
-// headline is the first line of the overview.
+// headline is the first line of the overview and of the page Cluster.
 type headline struct {
 	Class task.Severity
 	Text  string
 }
 
-// troubleOf returns the headline of a cluster whose machines are healthy while something else is wrong, and otherwise nil.
-func troubleOf(status *apitype.ClusterView, alerts []task.Alert, known int) *headline {
+// troubleOf returns the headline of a cluster whose machines are healthy while something else is wrong, and otherwise nil. It counts the
+// same problems as "lanjobs status".
+func troubleOf(status *apitype.ClusterView) *headline {
+	alerts, known := status.Alerts, status.KnownAlerts
 	has := func(s task.Severity) bool {
 		return slices.ContainsFunc(alerts, func(a task.Alert) bool { return a.Severity == s })
 	}
@@ -124,7 +126,7 @@ func overview(v *visit) any {
 		Drained: drained, IsFragile: isFragile, IsAllWell: ready == len(v.Status.Nodes) && !isFragile && !hasFailedTasks,
 		Summary: summaryOf(v.Status), Machines: machines, Work: workOfMachines(v, machines.Single),
 		Notices: v.Status.Notices, Schedules: first(slices.Concat(next, followers, inactive), overviewRows), Ended: lines,
-		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status, alerts, len(known)),
+		Alerts: first(alerts, overviewRows), AllAlerts: len(alerts), Known: len(known), Trouble: troubleOf(v.Status),
 		Running: jobRows(someUnfinished(running, 2*overviewRows), nil), MoreRunning: len(running) > 2*overviewRows,
 	}
 }

@@ -39,12 +39,19 @@ func TestAMachineThatIsOffIsNotBusy(t *testing.T) {
 
 func TestAFailedBackupIsNotHealthy(t *testing.T) {
 	const failed = `{"id":"a1","rule":"job_failed","severity":"high","text":"backup failed"`
-	for alerts, want := range map[string]string{"": "✓</span> healthy", failed + "}": "✕</span> 1 problem", failed + `,"acknowledged_by":"anna"}`: "!</span> 1 known problem"} {
-		_, page := visitPage(t, site(&fakeAPI{role: "viewer", replace: func(path, reply string) string {
-			return cmp.Or(map[string]string{"/v1/status": `{"health":"healthy"}`, "/v1/alerts": `{"items":[` + alerts + `]}`}[path], reply)
-		}}), "/")
-		if mustContain(t, page, want); alerts != "" && (strings.Contains(page, "healthy") || strings.Contains(page, "All is well")) {
-			t.Errorf("the page says that all is well, despite %s", alerts)
+	const note = `{"id":"a2","severity":"note","text":"late waits"}` // "lanjobs status" does not count it
+	for _, x := range []struct{ status, alerts, want string }{
+		{"", "", "✓</span> healthy"},
+		{`,"alerts":[` + failed + `}]`, failed + "}," + note, "✕</span> 1 problem"},
+		{`,"known_alerts":1`, failed + `,"acknowledged_by":"anna"}`, "!</span> 1 known problem"},
+	} {
+		replies := map[string]string{"/v1/status": `{"health":"healthy"` + x.status + `}`, "/v1/alerts": `{"items":[` + x.alerts + `]}`}
+		h := site(&fakeAPI{role: "viewer", replace: func(path, reply string) string { return cmp.Or(replies[path], reply) }})
+		for _, path := range []string{"/", "/cluster"} {
+			_, page := visitPage(t, h, path)
+			if mustContain(t, page, x.want); x.alerts != "" && (strings.Contains(page, "healthy") || strings.Contains(page, "All is well")) {
+				t.Errorf("%s says that all is well, despite %s", path, x.alerts)
+			}
 		}
 	}
 }

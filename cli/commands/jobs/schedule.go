@@ -119,7 +119,8 @@ func scheduleAnswer(c *command.Call, s *apitype.ScheduleView) screen.Answer {
 	a.Fact("labels", screen.LabelText(s.Labels))
 	a.Fact("submitted", c.Screen.Stamp(&s.Created)+screen.Optional(" by %s", s.By))
 	a.Fact("runs", fmt.Sprintf("%d fired, %d missed, %d skipped", s.Fired, s.Missed, s.Skipped))
-	if s.Last != nil {
+	isLast := func(r apitype.RunView) bool { return r.ScheduledFor != nil && r.ScheduledFor.Equal(s.Last.Due) }
+	if s.Last != nil && slices.ContainsFunc(s.Runs, isLast) { // after a resume, Last has the time of the resume
 		a.Fact("last", s.Last.Local)
 	}
 	if s.Waiting != nil {

@@ -256,7 +256,7 @@ func drainText(n *apitype.NodeView, deadline time.Duration) string {
 	case deadline > 0:
 		return fmt.Sprintf("its work (%s) may finish within %s, then it moves", wording.Count(n.Running, "task"), duration.Long(deadline.Seconds()))
 	}
-	return fmt.Sprintf("its work (%s) stops and continues elsewhere", wording.Count(n.Running, "task"))
+	return "its work stops, and continues when a machine can take it" // no count: a task may have stopped before the reply
 }
 
 func runNodeResume(ctx context.Context, c *command.Call) error {

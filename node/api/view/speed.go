@@ -76,15 +76,43 @@ func (v *View) sharesOf(j *fsm.Job, succeeded int) (out []apitype.ShareView) {
 // leastCompared is the run time below which a comparison would show only overhead.
 const leastCompared = 5 * task.Second
 
-// speedupOf compares a job with the best single machine. It returns nil if there is no data for that.
+// speedupOf compares a job with the best single machine. It returns nil if there is no data for that, or the comparison is not sound.
 func (v *View) speedupOf(j *fsm.Job) *apitype.SpeedupView {
 	took := j.EndedUptime - j.StartedUptime
 	if j.State != task.JobSucceeded || took < leastCompared {
 		return nil
 	}
 	best, alone := v.Why().Left().Alone(j)
-	if best == "" {
+	if best == "" || !v.isComparable(j, best, alone) {
 		return nil
 	}
 	return &apitype.SpeedupView{NodeName: v.Nodes.NameOf(best), AloneSeconds: alone, Factor: alone / took.Seconds()}
+}
+
+// leastWait is the delay from which a job counts as having waited.
+const leastWait = 2 * task.Second
+
+// isComparable reports whether a finished job may be compared with the estimate for one machine alone. Time that the job has lost to a
+// wait, an interruption or an outage would be blamed on sharing the work, and the estimate for a machine that did none of it is a guess.
+func (v *View) isComparable(j *fsm.Job, machine task.NodeID, aloneSeconds float64) bool {
+	var busy task.Millis
+	hasTakenPart := false
+	for i := range j.Stages {
+		st := &j.Stages[i]
+		hasTakenPart = hasTakenPart || st.ShareOf(machine).Succeeded > 0
+		for k := range st.Len() {
+			sh := st.At(k)
+			if sh.Tries == 0 {
+				continue
+			}
+			held := sh.Ended.Sub(sh.Granted)
+			if sh.Tries > 1 || held.Seconds() > aloneSeconds {
+				return false
+			}
+			busy += held
+		}
+	}
+	took := j.EndedUptime - j.StartedUptime
+	beforeStart, idle, leaderless := j.StartedUptime-j.SubmittedUptime, took-busy, task.Millis(j.Ended-j.Started)-took
+	return hasTakenPart && max(beforeStart, idle, leaderless, v.FrozenTime(j)) < leastWait
 }

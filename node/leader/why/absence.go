@@ -63,7 +63,7 @@ func (e *Explainer) isFrozen(n *fsm.Node) bool {
 // sayFrozen says why the tasks of a frozen machine take long.
 func sayFrozen(n *fsm.Node) string { return n.Name() + " is " + Frozen + ", so its tasks hardly run" }
 
-// sayFate returns a text such as "move in 4m", for one shard or for several. left is the time until the last of their leases ends.
+// sayFate returns a text such as "fail in 4m", for one shard or for several. left is the time until the last of their leases ends.
 func (e *Explainer) sayFate(f fate, shards int, left task.Millis) string {
 	verb := func(one, many string) string {
 		if shards == 1 {
@@ -83,7 +83,7 @@ func (e *Explainer) sayFate(f fate, shards int, left task.Millis) string {
 	case fateStops:
 		return verb("counts", "count") + " as stopped" + when
 	}
-	return verb("moves", "move") + when
+	return "can move to a free slot" + when
 }
 
 // isStopped reports whether a machine is absent because its node was stopped.
@@ -102,7 +102,7 @@ func sayAbsent(n *fsm.Node) string {
 	return n.Name() + " does not answer"
 }
 
-// Fates says what happens to the shards of an absent machine: "its 2 shards move in 4m". It returns "" if the machine holds none.
+// Fates says what happens to the shards of an absent machine: "its 2 tasks fail in 4m". It returns "" if the machine holds none.
 func (e *Explainer) Fates(n *fsm.Node) string { return e.sayFates(e.Leases.Of(n.Info.ID)) }
 
 func (e *Explainer) sayFates(leases []*fsm.Lease) string {
