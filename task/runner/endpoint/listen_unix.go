@@ -60,8 +60,12 @@ func (s *Spare) awaitCaller() {
 }
 
 func hasCaller(socket uintptr) bool {
-	n, err := unix.Poll([]unix.PollFd{{Fd: int32(socket), Events: unix.POLLIN}}, 0)
-	return n != 0 || err != nil
+	for {
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(socket), Events: unix.POLLIN}}, 0)
+		if !errors.Is(err, unix.EINTR) { // a signal is no caller
+			return n != 0 || err != nil
+		}
+	}
 }
 
 // Close closes the socket and removes its file. s may be nil.
