@@ -58,6 +58,18 @@ func TestNoCommandChangesAColleaguesJobByItsName(t *testing.T) {
 	b.expect(exit.Done, "cancel", "j000002")
 }
 
+func TestRootIsToldWhoseJobItCancels(t *testing.T) {
+	for sudoUser, isTold := range map[string]bool{"": true, "anna": true, "ben": false} {
+		b := newFakeMachine(t)
+		b.root = true
+		b.env["SUDO_USER"] = sudoUser
+		b.api.add(task.Spec{Name: "fit"}).view.By = colleague
+		if b.expect(exit.Done, "cancel", "fit"); strings.Contains(b.err.String(), "ben@pc") != isTold {
+			t.Errorf("sudo by %q: %q", sudoUser, b.err)
+		}
+	}
+}
+
 func TestRmDeletesARunOfAColleaguesScheduleOnlyByItsID(t *testing.T) {
 	b := machineWithScheduleOf(t, colleague)
 	run := &b.api.add(task.Spec{Name: "night", Stages: []task.StageSpec{{Name: "main", Shards: 1}}}).view
