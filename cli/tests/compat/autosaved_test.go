@@ -57,7 +57,7 @@ func checkCheckpointIsFetchedAgain(d *harness.Desk, fetched map[string]string) {
 
 // checkLinkAndDatabaseReturn resumes the captured job. Its task returns all that it gets from the checkpoint.
 func checkLinkAndDatabaseReturn(d *harness.Desk, fetched map[string]string) {
-	d.Must("resume", "simulation")
+	d.Must("resume", idOf(d, "simulation"))
 	d.Await("succeeded", "ls", "--name", "simulation")
 	d.Must("get", "simulation", "--into", "resumed")
 	want := map[string]string{

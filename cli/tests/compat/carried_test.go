@@ -42,7 +42,7 @@ func checkOnlyVoterStays(d *harness.Desk) {
 
 // checkCheckpointFilesReturn resumes the captured job. Its task returns all that it gets from the checkpoint.
 func checkCheckpointFilesReturn(d *harness.Desk) {
-	d.Must("resume", trainingName)
+	d.Must("resume", idOf(d, trainingName))
 	d.Await("succeeded", "ls", "--name", trainingName)
 	d.Must("get", trainingName, "--into", "trained")
 	want := map[string]string{

@@ -54,7 +54,7 @@ func TestStoredTextWithFormerKeysStaysUsable(t *testing.T) {
 		show := "schedule show " + name + " --file"
 		canBeSubmitted(d.Must(strings.Fields(show)...))
 		before := decodeJSON(t, answer(d, show))
-		d.Must("schedule", "edit", name, "--set", "description=edited", "--set", "schedule.cron=0 4 * * *")
+		d.Must("schedule", "edit", name, "--replace", "--set", "description=edited", "--set", "schedule.cron=0 4 * * *")
 		after := answer(d, show)
 		if changed := missing(before, decodeJSON(t, after), "", []string{"source", "cron"}); len(changed) > 0 || !strings.Contains(after, "0 4 * * *") {
 			t.Errorf("the edit of %s has changed %q, and gives %s", name, changed, after)
@@ -75,6 +75,6 @@ func TestStoredTextWithFormerKeysStaysUsable(t *testing.T) {
 
 	edited := strings.Replace(d.Must("show", "graph", "--file"), "echo b", "echo changed", 1)
 	canBeSubmitted(edited)
-	d.Must("retry", "graph", "--all", "--yes", "--wait", "--update", "shown.yaml", "--set", "stages.b.timeout=2h")
+	d.Must("retry", idOf(d, "graph"), "--all", "--yes", "--wait", "--update", "shown.yaml", "--set", "stages.b.timeout=2h")
 	d.Await("changed", "logs", "graph/b")
 }

@@ -26,7 +26,7 @@ func TestSteeredJobsOfReleasesContinue(t *testing.T) {
 		d.Must("get", "pages", "--failed", "--into", "cancelled")
 		checkFolder(d, "cancelled", map[string]string{"failed/main/1/b.txt": "attempt 1\n"})
 
-		d.Must("retry", "pages")
+		d.Must("retry", idOf(d, "pages"))
 		d.Must("get", "pages", "--wait", "--into", "retried")
 		checkFolder(d, "retried", map[string]string{"a.txt": "attempt 2\n", "b.txt": "attempt 2\n", "c.txt": "attempt 1\n"})
 	})

@@ -37,7 +37,7 @@ func TestUnfinishedWorkOfReleasesOpensWhole(t *testing.T) {
 		d.Behind = time.Since(capturedAt(t, commit)) - time.Hour // finished jobs expire
 		unpack(d, commit, "unfinished.zip", "data")
 		d.Serve("serve")
-		d.Must("resume", pausedJob)
+		d.Must("resume", idOf(d, pausedJob))
 		for _, job := range unfinishedJobs {
 			checkTaskResumes(d, job)
 		}

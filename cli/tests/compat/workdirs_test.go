@@ -63,7 +63,7 @@ func checkServiceStartsOnlyOnRequest(d *harness.Desk) {
 		d.T.Errorf("the job has run again: %q", starts)
 	}
 	captured := servicePID(d)
-	d.Must("retry", "service", "--all", "--yes", "--wait")
+	d.Must("retry", idOf(d, "service"), "--all", "--yes", "--wait")
 	pid := servicePID(d)
 	if pid == captured {
 		d.T.Fatal("the retry has started no program")
@@ -99,7 +99,7 @@ func checkImportedScheduleRuns(d *harness.Desk) {
 func checkRetryStartsAtUndoneStage(d *harness.Desk) {
 	const captured, retried = "check\nstop\ncopy\nstart\n", "stop\ncopy\nstart\n"
 	putFile(d, "wiki/disk", "")
-	d.Must("retry", "backup", "--wait")
+	d.Must("retry", idOf(d, "backup"), "--wait")
 	if steps := repo.ReadText(d.T, d.Cwd, "wiki/steps"); steps != captured+retried {
 		d.T.Errorf("the stages have run as %q, want %q", steps, captured+retried)
 	}
