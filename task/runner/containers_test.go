@@ -47,7 +47,7 @@ func TestContainers(t *testing.T) {
 		"refused checkpoints": containerRefusesCheckpoints,
 		"read-only":           containerIsReadOnly, "scratch": containerHasScratch, "writable": containerStaysWritable, "install": containerInstallsPackages,
 		"rescue": containerRescuesMovedFile, "umask": containerGetsTheUmask,
-		"pull":   containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
+		"pull": containerPull, "leftovers": containerLeftovers, "load": containerLoad, "engine stops": containerStoppedByItsEngine, "memory": containerOutOfMemory,
 	} {
 		t.Run(name, func(t *testing.T) { t.Parallel(); test(t, podman) })
 	}
