@@ -34,6 +34,34 @@ func (w *world) wantLastWarning(text string) {
 	}
 }
 
+// endingContext is cancelled once its error has been read so many times.
+type endingContext struct {
+	context.Context
+	cancel context.CancelFunc
+	reads  int
+}
+
+func (c *endingContext) Err() error {
+	if c.reads == 0 {
+		c.cancel()
+	}
+	c.reads--
+	return c.Context.Err()
+}
+
+// The end of a job cancels the look at its results so far, at any moment.
+func TestResultsMoveAwayWhereverAnEarlyLookWasCancelled(t *testing.T) {
+	for reads := range 12 {
+		w := shrinkingWorld(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		w.earlyLook = &endingContext{ctx, cancel, reads}
+		w.wantRun(oneMade)
+		w.wantFile("a-2", "")
+		w.wantFile("a-3", "")
+		cancel()
+	}
+}
+
 func TestResultsThatAreNoLongerMadeMoveAway(t *testing.T) {
 	for name, change := range map[string]func(w *world){
 		"source":  func(*world) {},

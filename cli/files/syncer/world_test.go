@@ -41,6 +41,8 @@ type world struct {
 	between func() error
 	asleep  func()
 	placed  func(name, text string)
+	// earlyLook, if set, is the context of a call of Expect while the job still runs.
+	earlyLook context.Context
 	// refuses returns why a result cannot be written, or nil.
 	refuses     func(name string) error
 	maxBytes    int64
@@ -295,7 +297,11 @@ func (w *world) Collect(ctx context.Context, id task.JobID, d *Delivery) (err er
 			return Result{Path: w.resultPath(name), Folder: w.ownFolder, Size: int64(len(text(name))), Sum: filestore.SumOfText(text(name))}
 		}
 		d.NoteStopped(item, w.stop)
-		step(func() { w.must(d.Expect(ctx, map[string][]Result{item: task.Map(w.resultsOf(item), result)})) })
+		coming := map[string][]Result{item: task.Map(w.resultsOf(item), result)}
+		if w.earlyLook != nil {
+			w.must(d.Expect(w.earlyLook, coming))
+		}
+		step(func() { w.must(d.Expect(ctx, coming)) })
 		complete := true
 		for _, name := range w.resultsOf(item) {
 			step(func() { complete = w.deliver(ctx, d, item, result(name), text(name)) && complete })
