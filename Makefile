@@ -8,7 +8,7 @@ GOFLAGS_BUILD = -tags urfave_cli_no_docs -ldflags "-s -w -X main.version=$(VERSI
 TARGETS = linux/amd64 linux/arm64 linux/arm darwin/arm64 darwin/amd64 windows/amd64
 PACKAGES = deb rpm
 DIST    = dist
-NFPM_VERSION = v2.49.2
+NFPM_VERSION = v2.48.0
 NFPM    = bin/nfpm-$(NFPM_VERSION)/nfpm
 BIOME_VERSION = 2.4.10
 BIOME   ?= bin/biome-$(BIOME_VERSION)/bin/biome
