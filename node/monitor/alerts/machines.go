@@ -45,14 +45,13 @@ func IsUnreported(s *fsm.State, n *fsm.Node, uptime task.Millis, wall time.Time)
 	return isWanted && !hasAlert
 }
 
-// isAmongLost reports whether the alert about several lost machines covers a machine. That alert stays open for a while after they are back.
+// isAmongLost reports whether the alert about several lost machines names a machine. That alert stays open for a while after they are back.
 func isAmongLost(s *fsm.State, n *fsm.Node) bool {
 	lost := s.Alerts.Find(lostRule, "")
 	if lost == nil {
 		return false
 	}
-	isNamed := slices.Contains(strings.Fields(strings.ReplaceAll(lost.Text, ",", "")), n.Name())
-	return isNamed || missing(n) && count(s.Nodes.Members(), missing) > 1
+	return slices.Contains(strings.Fields(strings.ReplaceAll(lost.Text, ",", "")), n.Name())
 }
 
 // askDoctor ends the advice about a silent machine. An alert never offers to remove one, because it has not tested whether that machine runs.
