@@ -313,8 +313,12 @@ func (w *watched) mustSayThatNothingStarts() {
 
 func TestTheOverviewIsTrueThroughFaults(t *testing.T) {
 	tier.Slow(t)
+	const diesDuringAnotherAlert = 500478
+	seeds := []int64{diesDuringAnotherAlert}
 	for i := range tier.Seeds(8) {
-		seed := tier.FirstSeed() + int64(i)
+		seeds = append(seeds, tier.FirstSeed()+int64(i))
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			d := newDiary(t, seed)
 			synctest.Test(t, func(t *testing.T) {
