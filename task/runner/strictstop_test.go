@@ -38,8 +38,8 @@ func TestLostHelperRefusesOnlyAShellThatGoesOn(t *testing.T) {
 		helper = `sleep 600 & pid=$!; trap 'kill $pid || :' EXIT; `
 		// The handler has another name, because a shell gets no time once its script has ended.
 		handler = `(exec -a saver sh -c 'trap "\"$TASK\" task save 1; exit" TERM; echo > "$OUT/ready"; while :; do :; done'); exit`
-		// timeout repeats the signal, which must not end the call.
-		inTimeout = `trap "trap '' TERM" TERM; ` + killedStep + `"$TASK" task save 1 || :`
+		// timeout repeats the signal to its group, which would end a Go program even if it is ignored. So the call gets a group of its own.
+		inTimeout = `trap "trap '' TERM" TERM; ` + killedStep + `timeout 1h "$TASK" task save 1 || :`
 		deaf      = `trap '' TERM; sleep 600 & `
 	)
 	for name, c := range map[string]stopCase{
