@@ -74,7 +74,7 @@ func (n *Network) Away(id task.NodeID) time.Duration {
 	return max(n.presence.clock.Awake()-at, time.Millisecond)
 }
 
-// Members returns all members that are known, this node included.
+// Members returns the members in the address book.
 func (n *Network) Members() []task.NodeID {
 	if !n.Joined() {
 		return nil
