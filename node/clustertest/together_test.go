@@ -184,8 +184,15 @@ func TestSleepersNewAddressIsLearntFromGossip(t *testing.T) {
 // reach_test.go has the time limits.
 func TestHouseholdsFindEachOther(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(6)) {
-		seed += tier.FirstSeed()
+	const (
+		hearsOfNewcomerBeforeDetour = 500531
+		elevenLoseTheirVoter        = 500412
+	)
+	seeds := []int64{hearsOfNewcomerBeforeDetour, elevenLoseTheirVoter}
+	for i := range tier.Seeds(6) {
+		seeds = append(seeds, tier.FirstSeed()+int64(i))
+	}
+	for _, seed := range seeds {
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			f := newFate(seed)
