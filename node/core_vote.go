@@ -152,13 +152,11 @@ func (c *Core) voteNeeded() bool {
 	return c.Raft.LeaderID() != "" && 2*len(staying) <= len(c.Raft.Voters())
 }
 
-// wasStopped reports whether a member has announced its stop, and has not registered since. Only the leader knows that at once.
-func (c *Core) wasStopped(id task.NodeID) bool {
-	seen, _ := c.leader.Seen(id)
-	isRecorded := false
+// wasStopped reports whether a member has announced its stop, and has not registered since.
+func (c *Core) wasStopped(id task.NodeID) (isStopped bool) {
 	c.Ledger.Read(func(s *fsm.State) {
 		n := s.Nodes.Get(id)
-		isRecorded = n != nil && n.Stopped()
+		isStopped = n != nil && n.Stopped()
 	})
-	return seen.Stopped || isRecorded
+	return isStopped
 }

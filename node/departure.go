@@ -86,7 +86,7 @@ func (c *Core) Depart(ctx context.Context, d Departure) {
 	c.wakeSnapshot.saveBeforeStop(ctx)
 }
 
-// announceTimeout is short, because the leader also notices the stop without the announcement, a minute later.
+// announceTimeout is short, because the leader also notices the absence without the announcement, a minute later.
 const announceTimeout = time.Second
 
 // announceStop tells the leader that the silence which follows is on purpose.
@@ -94,6 +94,7 @@ func (c *Core) announceStop(ctx context.Context) {
 	if leader := c.knownLeader(); leader == "" || leader == c.parts.Self {
 		return
 	}
+	c.worker.StopPolling()
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, announceTimeout)
 	defer cancel()
 	request := &transport.SleepRequest{Incarnation: c.parts.Incarnation, Vote: true, Stops: true}

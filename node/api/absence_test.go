@@ -236,14 +236,13 @@ func TestStatusSaysThatAFrozenMachineGetsNoVote(t *testing.T) {
 
 func TestAStoppedMachineIsNamedAtOnce(t *testing.T) {
 	c := newCluster(t)
-	c.seen["n4"] = leader.Seen{Stopped: true}
+	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
 	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := v.Nodes[3]; n.State != apitype.NodeSilent || !n.Stopped {
 		t.Errorf("after its announcement: %s, stopped: %v", n.State, n.Stopped)
 	}
 	delete(c.seen, "n4")
-	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
 	v = apitype.ClusterView{}
 	c.get("/v1/status").ok(&v)
 	if !v.Nodes[3].Stopped || v.Nodes[2].Stopped {
@@ -271,7 +270,7 @@ func TestTheLostLeaderDoesNotCountUntilItCalls(t *testing.T) {
 func TestAMachineThatIsRefusedIsNotStopped(t *testing.T) {
 	c := newCluster(t)
 	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
-	c.seen["n4"] = leader.Seen{Stopped: true, Refusal: "its lanjobs is too old"}
+	c.seen["n4"] = leader.Seen{Refusal: "its lanjobs is too old"}
 	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := v.Nodes[3]; n.Condition() != apitype.NodeSilent || !strings.Contains(n.Note, "too old") {

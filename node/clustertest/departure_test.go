@@ -190,3 +190,19 @@ func TestSingleVoteComesHome(t *testing.T) {
 		c.untilVoting(30*time.Second, nas.id)
 	})
 }
+
+// A node saves a snapshot between its announcement and its exit, which can take seconds.
+func TestNodeThatIsSlowToExitStaysStopped(t *testing.T) {
+	tier.Medium(t)
+	run(t, 3, func(c *cluster) {
+		time.Sleep(10 * time.Second)
+		m := c.leader()
+		m.core.Depart(context.Background(), m.core.DepartureFor(host.StaysOff))
+		time.Sleep(30 * time.Second)
+		c.leader().core.Ledger.Read(func(s *fsm.State) {
+			if n := s.Nodes.Get(m.id); !n.Stopped() {
+				t.Errorf("it is online: %t, with the reason %q", n.Online, n.Reason)
+			}
+		})
+	})
+}

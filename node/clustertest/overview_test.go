@@ -313,8 +313,11 @@ func (w *watched) mustSayThatNothingStarts() {
 
 func TestTheOverviewIsTrueThroughFaults(t *testing.T) {
 	tier.Slow(t)
-	const diesDuringAnotherAlert = 500478
-	seeds := []int64{diesDuringAnotherAlert}
+	const (
+		diesDuringAnotherAlert = 500478
+		stopsBeforeHandOver    = 500464
+	)
+	seeds := []int64{diesDuringAnotherAlert, stopsBeforeHandOver}
 	for i := range tier.Seeds(8) {
 		seeds = append(seeds, tier.FirstSeed()+int64(i))
 	}

@@ -27,7 +27,6 @@ type session struct {
 	ever    bool          // true once this leader has received a heartbeat from the node
 	tooOld  bool          // true once this leader has refused the node for its version
 	frozen  bool          // what the node's last request for work has said (transport.PollRequest.Frozen)
-	stops   bool          // the node has announced its stop, and has not registered since
 	refusal string        // see Seen.Refusal
 	load    task.Load
 	orders  map[task.Fence]sentOrder // the last order to stop each attempt, by fence
@@ -51,7 +50,6 @@ type Seen struct {
 	Ago     time.Duration
 	Load    task.Load
 	Frozen  bool   // the machine runs, but is stopped again and again without notice
-	Stopped bool   // the node has announced its stop
 	Refusal string // tells people why its registration was refused; "" if it was not, or if a heartbeat has come since
 }
 
@@ -95,13 +93,6 @@ func (s *sessions) noteFrozen(id task.NodeID, frozen bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.session(id).frozen = frozen
-}
-
-// noteStop records that a node has announced its stop.
-func (s *sessions) noteStop(id task.NodeID) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.session(id).stops = true
 }
 
 // noteRefusal records why a node may not register.
@@ -216,13 +207,11 @@ func (n *session) unsent(as []task.Assignment, specs map[string]string) (out []t
 	return out
 }
 
-// restarted forgets the stop of a node, and which job specs were sent to it, because it may have lost them in its restart.
+// restarted forgets which job specs were sent to a node, because it may have lost them in its restart.
 func (s *sessions) restarted(id task.NodeID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	n := s.session(id)
-	n.stops = false
-	clear(n.specs)
+	clear(s.session(id).specs)
 }
 
 // granting records that new leases are being committed for these waiting workers.
@@ -240,7 +229,7 @@ func (s *sessions) offers() (map[task.NodeID]plan.Presence, map[task.NodeID]*pol
 	defer s.mu.Unlock()
 	out, polls := make(map[task.NodeID]plan.Presence, len(s.nodes)), make(map[task.NodeID]*poll, len(s.nodes))
 	for id, n := range s.nodes {
-		p := plan.Presence{Heard: n.ever, Load: n.load, Frozen: n.frozen, Stopped: n.stops && n.refusal == "", Quiet: n.poll == nil && s.cfg.Clock.Awake() >= n.quietAt()}
+		p := plan.Presence{Heard: n.ever, Load: n.load, Frozen: n.frozen, Quiet: n.poll == nil && s.cfg.Clock.Awake() >= n.quietAt()}
 		if n.poll != nil && !n.poll.granting {
 			p.Want = n.poll.want
 			polls[id] = n.poll
@@ -316,9 +305,9 @@ func (s *sessions) seen(id task.NodeID) (Seen, bool) {
 	case n == nil:
 		return Seen{Ago: s.cfg.Clock.Awake() - s.started}, false
 	case !n.ever:
-		return Seen{Ago: s.cfg.Clock.Awake() - s.started, Stopped: n.stops, Refusal: n.refusal}, false
+		return Seen{Ago: s.cfg.Clock.Awake() - s.started, Refusal: n.refusal}, false
 	}
-	return Seen{Ago: s.cfg.Clock.Awake() - n.heard, Load: n.load, Frozen: n.frozen, Stopped: n.stops, Refusal: n.refusal}, true
+	return Seen{Ago: s.cfg.Clock.Awake() - n.heard, Load: n.load, Frozen: n.frozen, Refusal: n.refusal}, true
 }
 
 func (s *sessions) setProgress(tok task.Fence, text string) {

@@ -10,14 +10,15 @@ import (
 	"lanjobs/transport"
 )
 
-// sleep marks a node as offline before it suspends. It releases the shards that were assigned to the node but never reached it.
+// sleep marks a node as offline before it suspends or stops. Before a sleep, it releases the shards that were assigned to the node but
+// never reached it.
 func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepRequest) (*transport.Ack, error) {
 	if registered, _ := c.status(from, q.Incarnation); !registered {
 		return &transport.Ack{}, nil // ignore a delayed request from before the node restarted
 	}
 	if q.Stops {
-		c.sessions.noteStop(from)
-		return &transport.Ack{}, nil
+		_, err := c.commit(ctx, &fsm.SetOnline{Node: from, Reason: fsm.ReasonStopped})
+		return &transport.Ack{}, err
 	}
 	if err := c.takeVote(ctx, from); err != nil || q.Vote {
 		return &transport.Ack{}, err

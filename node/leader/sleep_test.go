@@ -37,9 +37,8 @@ func TestAnnouncedStopLastsUntilTheNodeRegisters(t *testing.T) {
 			return stopped
 		}
 		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
-		time.Sleep(2 * time.Minute)
 		if !isStopped() {
-			t.Error("the ledger does not know of the stop")
+			t.Error("the ledger does not know of the stop, so the next leader would not")
 		}
 		o.back(0)
 		time.Sleep(2 * time.Minute)

@@ -38,6 +38,9 @@ func (w *Worker) Leave(ctx context.Context, maxGrace task.Millis, keep Keep) err
 	return w.awaitEnds(ctx, maxGrace, w.onlySurvivorsLeft, w.reporter.outbox.empty)
 }
 
+// StopPolling follows Leave if the node stays off. The leader then has it as offline, and a further poll would make it register again.
+func (w *Worker) StopPolling() { w.setAsleep(true) }
+
 // mayExit reports whether the node may exit: all remaining attempts and reports can wait until it restarts.
 func (w *Worker) mayExit() bool { return w.onlySurvivorsLeft() && w.reporter.outbox.empty() }
 

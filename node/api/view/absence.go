@@ -20,7 +20,9 @@ const handOverTime = 500 * time.Millisecond
 func (v *View) isOverdue(id task.NodeID) bool {
 	seen, heard := v.seen(id)
 	isLostLeader := id == v.former && !heard && seen.Ago >= handOverTime // its silence has caused the election
-	return seen.Stopped || isLostLeader || seen.Ago >= overdue
+	n := v.Nodes.Get(id)
+	isStopped := v.leads && n != nil && n.Stopped()
+	return isStopped || isLostLeader || seen.Ago >= overdue
 }
 
 // hasCalledWithin reports whether a machine's last call to the leader is more recent than a duration. A call after gossip has lost the
@@ -50,7 +52,7 @@ func (v *View) noticedAway(id task.NodeID, leaderless time.Duration) time.Durati
 // stopped reports whether a machine is absent because its node was stopped.
 func (v *View) stopped(n *fsm.Node) bool {
 	seen, _ := v.seen(n.Info.ID)
-	wasStopped := seen.Stopped || n.Stopped() && v.Silent(n)
+	wasStopped := n.Stopped() && v.Silent(n)
 	return wasStopped && n.Gone == "" && !v.asleep(n) && seen.Refusal == ""
 }
 

@@ -66,12 +66,11 @@ func LogBackup(s *fsm.State, report func(task.NodeID) Report, of, now task.NodeI
 // Report is what a machine has last told the leader about itself.
 type Report struct {
 	task.Load
-	Frozen  bool // it hardly runs, so tasks would wait for their copies
-	Stopped bool // it has said that it stays off; the ledger has it as online for another minute
+	Frozen bool // it hardly runs, so tasks would wait for their copies
 }
 
 // CanStore reports whether the machine can take a copy now, provided that it is online.
-func (r Report) CanStore() bool { return r.Disk == "" && !r.Frozen && !r.Stopped }
+func (r Report) CanStore() bool { return r.Disk == "" && !r.Frozen }
 
 func isAvailable(n *fsm.Node, r Report) bool { return n.Online && n.Gone == "" && r.CanStore() }
 

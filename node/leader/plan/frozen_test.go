@@ -19,7 +19,6 @@ func TestFrozenMachineGetsOnlyWhatNoOtherCanRun(t *testing.T) {
 		"the other is free":       {pc: plan.Presence{Heard: true, Want: 4}},
 		"the other is full":       {pc: plan.Presence{Heard: true}},
 		"the other is frozen too": {pc: plan.Presence{Heard: true, Frozen: true}, want: true},
-		"the other was stopped":   {pc: plan.Presence{Heard: true, Stopped: true}, want: true},
 		"the other does not fit": {pc: plan.Presence{Heard: true, Want: 4}, want: true, change: func(st *task.StageSpec) {
 			st.Require = []task.Requirement{{Label: "node", Op: task.OpEqual, Values: []string{"laptop"}}}
 		}},

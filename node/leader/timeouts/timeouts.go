@@ -21,11 +21,7 @@ func ExpireLeases(v *plan.View) []fsm.Command {
 func MarkOffline(v *plan.View) (out []fsm.Command) {
 	for _, n := range v.State.Nodes.All() {
 		if n.Online && n.Incarnation > 0 && v.Nodes[n.Info.ID].Silent {
-			reason := "no answer for 1 minute"
-			if v.Nodes[n.Info.ID].Stopped {
-				reason = fsm.ReasonStopped
-			}
-			out = append(out, &fsm.SetOnline{Node: n.Info.ID, Reason: reason})
+			out = append(out, &fsm.SetOnline{Node: n.Info.ID, Reason: "no answer for 1 minute"})
 		}
 	}
 	return out

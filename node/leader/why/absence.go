@@ -86,11 +86,6 @@ func (e *Explainer) sayFate(f fate, shards int, left task.Millis) string {
 	return "can move to a free slot" + when
 }
 
-// isStopped reports whether a machine is absent because its node was stopped.
-func (e *Explainer) isStopped(n *fsm.Node) bool {
-	return n.Stopped() || e.plan.Nodes[n.Info.ID].Stopped
-}
-
 // sayAbsent returns a text such as "pc does not answer".
 func sayAbsent(n *fsm.Node) string {
 	switch {

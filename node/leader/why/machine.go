@@ -117,7 +117,7 @@ func (e *Explainer) machine(r *plan.Reason, queue string, spec *task.StageSpec) 
 	ago, heard := e.members.Heard(r.Node)
 	frozen := e.isFrozen(n)
 	switch {
-	case e.isStopped(n) && (m.able() || m.kind == plan.KindSilent):
+	case n.Stopped() && (m.able() || m.kind == plan.KindSilent):
 		m.kind = kindStopped
 	case frozen && m.kind == plan.KindAsked:
 		m.kind = kindOnlyFrozen
