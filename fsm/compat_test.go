@@ -232,6 +232,7 @@ func writeCompat(t *testing.T, dir string) {
 	later.raisedLevel()
 	later.strict()
 	later.downloads()
+	later.stop()
 	var log []byte
 	for _, entry := range m.log {
 		log = append(binary.AppendUvarint(log, uint64(len(entry))), entry...)
@@ -350,6 +351,11 @@ func (w laterWork) downloads() {
 	if w.s.Jobs.Get("jdownloaded").DownloadedUptime == 0 {
 		w.t.Fatal("the download was not stored")
 	}
+}
+
+// stop lets a machine announce its stop.
+func (w laterWork) stop() {
+	w.must(&NoteStop{Node: w.s.Nodes.Members()[0].Info.ID})
 }
 
 // items adds a batch that was divided at a bad item, and whose rest runs with an automatic lease.

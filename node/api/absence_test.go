@@ -236,13 +236,14 @@ func TestStatusSaysThatAFrozenMachineGetsNoVote(t *testing.T) {
 
 func TestAStoppedMachineIsNamedAtOnce(t *testing.T) {
 	c := newCluster(t)
-	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
+	c.do(0, &fsm.NoteStop{Node: "n4"})
 	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := v.Nodes[3]; n.State != apitype.NodeSilent || !n.Stopped {
 		t.Errorf("after its announcement: %s, stopped: %v", n.State, n.Stopped)
 	}
 	delete(c.seen, "n4")
+	c.do(0, &fsm.SetOnline{Node: "n4", Reason: fsm.ReasonStopped})
 	v = apitype.ClusterView{}
 	c.get("/v1/status").ok(&v)
 	if !v.Nodes[3].Stopped || v.Nodes[2].Stopped {

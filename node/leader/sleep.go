@@ -10,14 +10,13 @@ import (
 	"lanjobs/transport"
 )
 
-// sleep marks a node as offline before it suspends or stops. Before a sleep, it releases the shards that were assigned to the node but
-// never reached it.
+// sleep marks a node as offline before it suspends. It releases the shards that were assigned to the node but never reached it.
 func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepRequest) (*transport.Ack, error) {
 	if registered, _ := c.status(from, q.Incarnation); !registered {
 		return &transport.Ack{}, nil // ignore a delayed request from before the node restarted
 	}
 	if q.Stops {
-		_, err := c.commit(ctx, &fsm.SetOnline{Node: from, Reason: fsm.ReasonStopped})
+		_, err := c.commit(ctx, c.stopOf(from))
 		return &transport.Ack{}, err
 	}
 	if err := c.takeVote(ctx, from); err != nil || q.Vote {
@@ -39,6 +38,17 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 		}
 	}
 	return &transport.Ack{}, nil
+}
+
+// stopOf returns the command that records the announced stop of a node. The release before can record it only as the reason of an absence.
+func (c *calls) stopOf(id task.NodeID) (stop fsm.Command) {
+	stop = &fsm.NoteStop{Node: id}
+	c.cfg.Log.Read(func(s *fsm.State) {
+		if s.Nodes.CheckCommand(stop) != nil {
+			stop = &fsm.SetOnline{Node: id, Reason: fsm.ReasonStopped}
+		}
+	})
+	return stop
 }
 
 // reconnect marks a node as online again after a sleep or network outage, and returns the node's leases that are still valid.

@@ -40,10 +40,31 @@ func TestAnnouncedStopLastsUntilTheNodeRegisters(t *testing.T) {
 		if !isStopped() {
 			t.Error("the ledger does not know of the stop, so the next leader would not")
 		}
+		o.log.Read(func(s *fsm.State) {
+			if !s.Nodes.Get("b").Online {
+				t.Error("it is offline at once, so a run on all machines would not outlast its reboot")
+			}
+		})
+		time.Sleep(2 * time.Minute)
+		if !isStopped() {
+			t.Error("the ledger has forgotten the stop")
+		}
 		o.back(0)
 		time.Sleep(2 * time.Minute)
 		if isStopped() {
 			t.Error("a later silence counts as a stop")
 		}
+	})
+}
+
+func TestAnnouncedStopIsRecordedBesideTheReleaseBefore(t *testing.T) {
+	lead(t, func(o *office) {
+		o.hasOldMember("nas", task.OldestLevel, task.OldestRelease)
+		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
+		o.log.Read(func(s *fsm.State) {
+			if n := s.Nodes.Get("b"); n.Online || !n.Stopped() {
+				t.Errorf("it is online: %t, with the reason %q", n.Online, n.Reason)
+			}
+		})
 	})
 }

@@ -38,7 +38,7 @@ func (w *Worker) Leave(ctx context.Context, maxGrace task.Millis, keep Keep) err
 	return w.awaitEnds(ctx, maxGrace, w.onlySurvivorsLeft, w.reporter.outbox.empty)
 }
 
-// StopPolling follows Leave if the node stays off. The leader then has it as offline, and a further poll would make it register again.
+// StopPolling follows Leave if the node stays off. A further poll could make it register again, which takes back the announcement of its stop.
 func (w *Worker) StopPolling() { w.setAsleep(true) }
 
 // mayExit reports whether the node may exit: all remaining attempts and reports can wait until it restarts.

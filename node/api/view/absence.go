@@ -52,7 +52,7 @@ func (v *View) noticedAway(id task.NodeID, leaderless time.Duration) time.Durati
 // stopped reports whether a machine is absent because its node was stopped.
 func (v *View) stopped(n *fsm.Node) bool {
 	seen, _ := v.seen(n.Info.ID)
-	wasStopped := n.Stopped() && v.Silent(n)
+	wasStopped := n.Stopped() && (v.leads || v.Silent(n))
 	return wasStopped && n.Gone == "" && !v.asleep(n) && seen.Refusal == ""
 }
 

@@ -72,7 +72,9 @@ type Report struct {
 // CanStore reports whether the machine can take a copy now, provided that it is online.
 func (r Report) CanStore() bool { return r.Disk == "" && !r.Frozen }
 
-func isAvailable(n *fsm.Node, r Report) bool { return n.Online && n.Gone == "" && r.CanStore() }
+func isAvailable(n *fsm.Node, r Report) bool {
+	return n.Online && !n.Stopped() && n.Gone == "" && r.CanStore()
+}
 
 // Keepers ranks the other machines as places for a backup copy of a machine's result files. The machine on which the job was submitted comes
 // first, because the user will download the results there. Those that are near follow.

@@ -10,7 +10,7 @@ func (f *machineSet) setFrozenAside() {
 	if !slices.ContainsFunc(f.candidates, isFrozen) {
 		return
 	}
-	standsIn := func(m candidate) bool { return !m.frozen }
+	standsIn := func(m candidate) bool { return !m.frozen && !m.stopped }
 	if slices.ContainsFunc(f.candidates, standsIn) || slices.ContainsFunc(f.expected, standsIn) {
 		f.withFrozen = slices.Clone(f.candidates)
 		f.candidates = slices.DeleteFunc(f.candidates, isFrozen)

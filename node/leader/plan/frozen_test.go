@@ -14,11 +14,13 @@ func TestFrozenMachineGetsOnlyWhatNoOtherCanRun(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(st *task.StageSpec)
 		pc     plan.Presence
+		stops  bool
 		want   bool
 	}{
 		"the other is free":       {pc: plan.Presence{Heard: true, Want: 4}},
 		"the other is full":       {pc: plan.Presence{Heard: true}},
 		"the other is frozen too": {pc: plan.Presence{Heard: true, Frozen: true}, want: true},
+		"the other was stopped":   {pc: plan.Presence{Heard: true}, stops: true, want: true},
 		"the other does not fit": {pc: plan.Presence{Heard: true, Want: 4}, want: true, change: func(st *task.StageSpec) {
 			st.Require = []task.Requirement{{Label: "node", Op: task.OpEqual, Values: []string{"laptop"}}}
 		}},
@@ -32,6 +34,9 @@ func TestFrozenMachineGetsOnlyWhatNoOtherCanRun(t *testing.T) {
 			b.submit("j", st, 50)
 			v := b.viewOf(task.Load{})
 			v.Nodes["pc"] = c.pc
+			if c.stops {
+				v.State.Nodes.Get("pc").Reason = fsm.ReasonStopped
+			}
 			v.Nodes["laptop"] = plan.Presence{Heard: true, Want: 4, Frozen: true}
 			onLaptop := func(c fsm.Command) bool { return c.(*fsm.Grant).Node == "laptop" }
 			if got := slices.ContainsFunc(plan.Place(v), onLaptop); got != c.want {

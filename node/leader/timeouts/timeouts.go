@@ -21,7 +21,11 @@ func ExpireLeases(v *plan.View) []fsm.Command {
 func MarkOffline(v *plan.View) (out []fsm.Command) {
 	for _, n := range v.State.Nodes.All() {
 		if n.Online && n.Incarnation > 0 && v.Nodes[n.Info.ID].Silent {
-			out = append(out, &fsm.SetOnline{Node: n.Info.ID, Reason: "no answer for 1 minute"})
+			reason := "no answer for 1 minute"
+			if n.Stopped() {
+				reason = fsm.ReasonStopped
+			}
+			out = append(out, &fsm.SetOnline{Node: n.Info.ID, Reason: reason})
 		}
 	}
 	return out
