@@ -365,6 +365,9 @@ func (p *play) retry(item, flags string) {
 	}
 	isRerun := strings.Contains(flags, "--all")
 	wasMadeAgain := !isRerun && p.kind.isSync() && p.lastAttemptSucceeded(item) // a repeated --sync has run the item in a second job
+	if wasMadeAgain {
+		p.repeat([]string{item}) // the retry names the task of that job, which has succeeded
+	}
 	c := p.finish(p.start(line))
 	if strings.Contains(c.stderr(), "Nothing was retried") && strings.Contains(c.stderr(), secondPass) {
 		c = p.finish(p.start(line + " " + secondPass))
