@@ -483,4 +483,14 @@ func (p *play) bootPC(string) {
 }
 
 // replacePC gives the machine up for good, with all its files. A new one joins, and the leases of the old one expire.
-func (p *play) replacePC(string) { p.joinPC() }
+// Further actions need a success there, for the reason of finishTaskOnOtherMachine.
+func (p *play) replacePC(string) {
+	p.joinPC()
+	isLastAction := p.actions[len(p.actions)-1].name == "lost-machine"
+	if isLastAction {
+		return
+	}
+	onPC := func(a attempt) bool { return a.node == p.pc.Name }
+	p.await("the new machine has a task", func() bool { return slices.ContainsFunc(p.blocked(), onPC) })
+	p.orderRestOfBatch(filter(p.blocked(), onPC)[0].item)
+}
