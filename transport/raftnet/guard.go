@@ -13,6 +13,7 @@ type guards struct {
 	leader func() task.NodeID
 	hasLog func() bool
 	votes  func(task.NodeID) bool
+	newest func() (term, index uint64)
 }
 
 // errPreVote imitates the error of a Raft node without pre-vote support. The candidate counts it as a granted pre-vote.
@@ -43,7 +44,7 @@ func (t *Transport) check(from task.NodeID, command any) error {
 		guard = t.guard.Load() // not nil any more, if another request has found a log meanwhile
 		leader := guard.leader()
 		if leader == "" && !guard.votes(from) {
-			return skipVoterCheck(command)
+			return guard.skipVoterCheck(command)
 		}
 		preVote, isPreVote := command.(*raft.RequestPreVoteRequest)
 		if !isPreVote {
@@ -61,12 +62,19 @@ func (t *Transport) check(from task.NodeID, command any) error {
 	return nil
 }
 
-// skipVoterCheck removes the id from a vote request. Raft then checks only term and log, and not whether the candidate is a known voter.
-func skipVoterCheck(command any) error {
-	vote, ok := command.(*raft.RequestVoteRequest)
-	if !ok {
-		return errPreVote
+// skipVoterCheck lets a candidate be judged by its term and log alone, although it is no known voter. Raft does so for a vote request
+// without an id, but never for a pre-vote.
+func (g *guards) skipVoterCheck(command any) error {
+	switch request := command.(type) {
+	case *raft.RequestVoteRequest:
+		request.ID = nil
+	case *raft.RequestPreVoteRequest:
+		var own candidate
+		own.term, own.index = g.newest()
+		isOutdated := own.beats(candidate{term: request.LastLogTerm, index: request.LastLogIndex})
+		if !isOutdated { // an outdated one would lose each election, and raise its term so that no leader could keep up
+			return errPreVote
+		}
 	}
-	vote.ID = nil
 	return nil
 }

@@ -116,7 +116,7 @@ func newPair(prepareA, prepareB func(*raftnet.LayerConfig)) *pairOf {
 	p := &pairOf{n: memnet.New(), done: make(chan struct{})}
 	p.a, p.b = newLayer(p.n, "a", prepareA), newLayer(p.n, "b", prepareB)
 	p.ta, p.tb = raftnet.NewTransport(p.a.Layer), raftnet.NewTransport(p.b.Layer)
-	p.tb.Guard(func() task.NodeID { return "a" }, func() bool { return true }, everybody)
+	p.tb.Guard(func() task.NodeID { return "a" }, func() bool { return true }, everybody, nil)
 	p.seen = answerAll(p.tb, p.done)
 	return p
 }
@@ -211,7 +211,7 @@ func TestVotingNeedsALogAndTransferNeedsTheLeader(t *testing.T) {
 		p := newPair(nil, nil)
 		defer p.close()
 		leader, hasLog := task.NodeID("c"), false
-		p.tb.Guard(func() task.NodeID { return leader }, func() bool { return hasLog }, everybody)
+		p.tb.Guard(func() task.NodeID { return leader }, func() bool { return hasLog }, everybody, nil)
 		prevote := func() error {
 			return p.ta.RequestPreVote("b", "b", &raft.RequestPreVoteRequest{RPCHeader: header("a")}, &raft.RequestPreVoteResponse{})
 		}
@@ -256,7 +256,7 @@ func TestStoppedRaftRefusesWithErrNotRunning(t *testing.T) {
 		}
 		again := raftnet.NewTransport(p.b.Layer)
 		defer again.Close()
-		again.Guard(func() task.NodeID { return "" }, func() bool { return true }, everybody)
+		again.Guard(func() task.NodeID { return "" }, func() bool { return true }, everybody, nil)
 		answerAll(again, p.done)
 		if err := vote(p.ta, "a", "b", nil); err != nil {
 			t.Errorf("after the restart of Raft: %v", err)

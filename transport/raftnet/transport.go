@@ -102,9 +102,9 @@ func (t *Transport) listen(streams *streamLayer) *raft.NetworkTransport {
 }
 
 // Guard sets the callbacks that validate incoming Raft requests. They report who the leader is, whether this node has any log
-// entries or snapshot, and whether a node is a voter.
-func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes func(task.NodeID) bool) {
-	t.guard.Store(&guards{leader: leader, hasLog: hasLog, votes: votes})
+// entries or snapshot, whether a node is a voter, and the newest log entry. Only a candidate without a vote causes a call of newest.
+func (t *Transport) Guard(leader func() task.NodeID, hasLog func() bool, votes func(task.NodeID) bool, newest func() (term, index uint64)) {
+	t.guard.Store(&guards{leader: leader, hasLog: hasLog, votes: votes, newest: newest})
 }
 
 // errMute is returned to Raft instead of sending a request while this node's disk hangs.

@@ -63,3 +63,29 @@ func TestLeaderDiesBeforeVoterLearnsOfPromotion(t *testing.T) {
 		}
 	}
 }
+
+// b has missed its demotion, and asks the stand-by c for its vote while the only voter is away. Each election of b would raise its term.
+// Raft's leader steps down at a higher term without taking it over, so a would never catch up.
+func TestOutdatedCandidateDoesNotRaiseItsTerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newRaftCluster(t, true, "a", "b", "c")
+		defer l.close()
+		a := l.leadWithVoters("a", "b", "c")
+		l.nodes["b"].crash()
+		for _, id := range []raft.ServerID{"b", "c"} {
+			if err := a.raft.DemoteVoter(id, 0, 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Second)
+		term := a.raft.CurrentTerm()
+		a.crash()
+		l.start("b")
+		time.Sleep(time.Minute)
+		if got := l.nodes["b"].raft.CurrentTerm(); got != term {
+			t.Errorf("b is in term %d, not %d", got, term)
+		}
+		a.start()
+		l.expectLeader(true, "a")
+	})
+}

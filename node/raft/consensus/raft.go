@@ -88,7 +88,7 @@ func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 	}
 	isHeld := cfg != usual
 	log := newBoundedLog(stores, limits, cfg.Logger)
-	trans.Guard(func() task.NodeID { return "" }, stores.HasLog, func(task.NodeID) bool { return true })
+	trans.Guard(func() task.NodeID { return "" }, stores.HasLog, func(task.NodeID) bool { return true }, nil)
 	err = boltfile.Guard(func() (err error) {
 		r, err = raft.NewRaft(cfg, machine, trans.WatchLog(log, outdated), stores.Store, stores.Snapshots, trans)
 		return err
@@ -110,15 +110,16 @@ func start(cfg *raft.Config, machine raft.FSM, stores *raftstore.Stores, trans *
 // Guard lets the transport look up the leader and the voters of a running Raft, so that it can filter unsafe vote requests and replace a
 // dead leader early. It also allows rests, so Raft must write its log through trans.WatchLog.
 func Guard(trans *raftnet.Transport, r *raft.Raft, hasLog func() bool) {
-	trans.Guard(func() task.NodeID {
+	leader := func() task.NodeID {
 		_, id := r.LeaderWithID()
 		return task.NodeID(id)
-	}, hasLog, func(id task.NodeID) bool { return slices.Contains(votersIn(r.GetConfiguration()), id) })
+	}
+	votes := func(id task.NodeID) bool { return slices.Contains(votersIn(r.GetConfiguration()), id) }
+	trans.Guard(leader, hasLog, votes, func() (term, index uint64) { return newestEntry(r) })
 	trans.WatchFollowers(func(follower task.NodeID, term uint64) bool { return leadsInTerm(r, follower, term) })
 	trans.AllowRest(r)
 	trans.ReplaceDeadLeaders(func() raftnet.Standing {
-		_, leader := r.LeaderWithID()
-		s := raftnet.Standing{Leader: task.NodeID(leader), Term: r.CurrentTerm(), Voters: votersIn(r.GetConfiguration())}
+		s := raftnet.Standing{Leader: leader(), Term: r.CurrentTerm(), Voters: votersIn(r.GetConfiguration())}
 		s.LastTerm, s.LastIndex = newestEntry(r)
 		return s
 	})
