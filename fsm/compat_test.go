@@ -355,7 +355,8 @@ func (w laterWork) downloads() {
 
 // stop lets a machine announce its stop.
 func (w laterWork) stop() {
-	w.must(&NoteStop{Node: w.s.Nodes.Members()[0].Info.ID})
+	n := w.s.Nodes.Members()[0]
+	w.must(&NoteStop{Node: n.Info.ID, Incarnation: n.Incarnation})
 }
 
 // items adds a batch that was divided at a bad item, and whose rest runs with an automatic lease.

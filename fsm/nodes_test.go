@@ -312,3 +312,10 @@ func TestReplacedOnlyVoterIsNoLongerPromoted(t *testing.T) {
 		t.Errorf("the former only voter has the seat %q", seat)
 	}
 }
+
+func TestLateAnnouncementOfAStopMarksNoLaterStart(t *testing.T) {
+	s := stateWith(t, nodeAt("a", 2, Level), nodeAt("b", 1, Level), &NoteStop{Node: "a", Incarnation: 1}, &NoteStop{Node: "b", Incarnation: 1})
+	if a, b := s.Nodes.Get("a").Stopped(), s.Nodes.Get("b").Stopped(); a || !b {
+		t.Errorf("the restarted node is stopped: %t, and the other: %t", a, b)
+	}
+}

@@ -236,7 +236,7 @@ func TestStatusSaysThatAFrozenMachineGetsNoVote(t *testing.T) {
 
 func TestAStoppedMachineIsNamedAtOnce(t *testing.T) {
 	c := newCluster(t)
-	c.do(0, &fsm.NoteStop{Node: "n4"})
+	c.do(0, &fsm.NoteStop{Node: "n4", Incarnation: 1})
 	var v apitype.ClusterView
 	c.get("/v1/status").ok(&v)
 	if n := v.Nodes[3]; n.State != apitype.NodeSilent || !n.Stopped {

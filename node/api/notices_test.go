@@ -27,7 +27,7 @@ func TestWhichSilentMachineIsNamed(t *testing.T) {
 		"it has rebooted":       {func(c *cluster) { c.state.Nodes.Get("n4").Care.Absent = 3 * task.Minute }, true},
 		"it is often off":       {func(c *cluster) { c.state.Nodes.Get("n4").Care.Absent = task.Day }, false},
 		"it is a laptop":        {func(c *cluster) { c.state.Nodes.Get("n4").Info.Laptop = true }, false},
-		"it was stopped":        {func(c *cluster) { c.do(0, &fsm.NoteStop{Node: "n4"}) }, false},
+		"it was stopped":        {func(c *cluster) { c.do(0, &fsm.NoteStop{Node: "n4", Incarnation: 1}) }, false},
 		"it is drained":         {func(c *cluster) { c.do(0, &fsm.SetNode{Node: "n4", Action: fsm.NodeDrain}) }, false},
 		"a voter can be spared": {func(c *cluster) { c.members[1].Role, c.members[2].Role = view.RoleVoter, view.RoleVoter }, false},
 		"it is silenced":        {func(c *cluster) { c.do(0, &fsm.SetSilence{Only: about, Until: task.MomentOf(noon.Add(time.Hour))}) }, false},

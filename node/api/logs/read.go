@@ -117,7 +117,7 @@ func hostOfLog(v *view.View, id task.NodeID) logHost {
 		h.away = " has left the cluster"
 	case n.Asleep():
 		h.away = " is asleep"
-	case n.Stopped():
+	case n.Stopped() && v.Silent(n):
 		h.away = " was stopped"
 	case v.Silent(n):
 		h.away = " is silent" + v.Why().SilentFor(n)
