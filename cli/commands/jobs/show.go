@@ -108,7 +108,7 @@ func showTable(ctx context.Context, c *command.Call, others []string) error {
 	if err := await.WriteTable(c, c.Screen.Stdout, table); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkEnded(job, ref, table.Unfinished), await.Incomplete(job.ID, table)); err != nil {
+	if err := cmp.Or(checkEnded(job, ref, table.Unfinished), await.IncompleteWithRetry(ctx, c, job.ID, ref, table)); err != nil {
 		return err
 	}
 	noteFailedRows(c, job)

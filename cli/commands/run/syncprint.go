@@ -170,7 +170,7 @@ func (p *rowPrinter) finish() (incomplete, err error) {
 	}
 	if p.table != nil {
 		err = await.WriteTable(p.executor.call, p.out, p.table)
-		incomplete = await.Incomplete("", p.table)
+		incomplete = await.Incomplete(p.table)
 	}
 	return incomplete, cmp.Or(err, p.out.Flush())
 }

@@ -3,17 +3,15 @@ package transfer
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/remake"
 	"lanjobs/cli/terminal/exit"
-	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/text/paste"
 )
 
 // ForWrittenFiles returns a Results for the same tasks and folder that downloads their apitype.WrittenFiles instead of their results.
@@ -41,29 +39,20 @@ func (r *Results) isWrittenFileLost(err error) bool {
 	return r.Aside == apitype.WrittenFiles && err != nil && exit.Code(err) == exit.NotFound
 }
 
-// maxShardsInHint keeps a suggested retry short enough for any shell. The next get names the other tasks.
-const maxShardsInHint = 500
-
-// retryLostHint suggests the lanjobs retry that recreates the lost written files of one stage, or returns an empty hint if none is lost. If
-// the job has failed, the retry also covers the failed tasks that have left files, so that one retry is enough.
-func (r *Results) retryLostHint(ctx context.Context, files []apitype.ResultView, errs []error) report.Step {
+// retryLostHint suggests the lanjobs retry that recreates the lost written files of one stage, or returns "" if none is lost.
+func (r *Results) retryLostHint(ctx context.Context, files []apitype.ResultView, errs []error) string {
 	first := slices.IndexFunc(errs, r.isWrittenFileLost)
 	if first < 0 {
-		return report.Step{}
+		return ""
 	}
-	j, err := r.Call.API.Try(ctx, apitype.GetJob.At(r.Job))
-	hasFailed := err == nil && j.State == task.JobFailed
-	var shards []int
+	retry := remake.Retry{Job: r.Job, Stage: files[first].Stage}
+	retry.Selected, _ = task.ParseRanges(r.Query.Get("shards")) // it fails only if no shards are selected
 	for i, v := range files {
-		isNeeded := r.isWrittenFileLost(errs[i]) || hasFailed && v.ShardFailed
-		if isNeeded && v.Stage == files[first].Stage {
-			shards = append(shards, v.Shard)
+		if v.Stage == retry.Stage && r.isWrittenFileLost(errs[i]) {
+			retry.Lost = append(retry.Lost, v.Shard)
 		}
 	}
-	slices.Sort(shards)
-	shards = slices.Compact(shards)
-	ref := fmt.Sprintf("%s/%s/%s", r.Job, files[first].Stage, task.FormatRanges(shards[:min(len(shards), maxShardsInHint)]))
-	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all", ref))
+	return retry.Hint(ctx, r.Call.API)
 }
 
 // RescueWritten silently downloads the apitype.WrittenFiles of a job into a folder. It continues after a failure, and returns the first

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/cli/command"
+	"lanjobs/cli/files/remake"
 	"lanjobs/cli/jobwork/follow"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
@@ -81,14 +82,21 @@ func WriteTable(c *command.Call, out io.Writer, table *itemtable.Table) error {
 	return nil
 }
 
-// Incomplete returns an error if a table lacks values that its tasks have given. With a job, it suggests a retry of the tasks whose output is lost.
-func Incomplete(job task.JobID, table *itemtable.Table) error {
+// Incomplete returns an error if a table lacks values that its tasks have given, or else nil.
+func Incomplete(table *itemtable.Table) error {
 	if !table.LacksValues() {
 		return nil
 	}
-	fault := &exit.Error{Code: exit.Bad, Detail: "the table is incomplete. Its column note says what each row lacks."}
-	if lost := table.Lost; job != "" && len(lost.Shards) > 0 {
-		fault.Hint = follow.RemakeOutput(job, lost.Stage, lost.Shards).String()
+	return &exit.Error{Code: exit.Bad, Detail: incompleteTable}
+}
+
+const incompleteTable = "the table is incomplete. Its column note says what each row lacks."
+
+// IncompleteWithRetry is like Incomplete, but suggests a retry of the tasks whose output is lost. ref has selected the table's rows.
+func IncompleteWithRetry(ctx context.Context, c *command.Call, job task.JobID, ref task.Ref, table *itemtable.Table) error {
+	if !table.LacksValues() || len(table.Lost.Shards) == 0 {
+		return Incomplete(table)
 	}
-	return fault
+	retry := remake.Retry{Job: job, Stage: table.Lost.Stage, Lost: table.Lost.Shards, Selected: ref.Shards}
+	return &exit.Error{Code: exit.Bad, Detail: incompleteTable, Hint: retry.Hint(ctx, c.API)}
 }

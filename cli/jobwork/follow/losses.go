@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"lanjobs/cli/files/remake"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
@@ -78,7 +79,7 @@ func (l *Logs) Lost(ctx context.Context) error {
 	case l.Whole:
 	case l.Prefix || l.Report.Screen.OutTTY || l.Report.Screen.OutLog:
 		l.Report.Warn("lanjobs: note: %s", fault.Detail)
-		l.offerRemake()
+		l.offerRemake(ctx)
 		return nil
 	}
 	return fault
@@ -97,17 +98,27 @@ func (l *Logs) outputError(ctx context.Context) *exit.Error {
 	slices.SortStableFunc(all, func(a, b apitype.OutputRecord) int {
 		return cmp.Or(strings.Compare(a.Stage, b.Stage), a.Shard-b.Shard)
 	})
-	first := all[0]
-	for _, r := range all[1:] {
+	chosen := l.faultToExplain()
+	first := all[chosen]
+	for _, r := range all[chosen+1:] {
 		if r.Fence == first.Fence && r.Cause == first.Cause {
 			first.Bytes += r.Bytes
 		}
 	}
 	detail := l.explain(ctx, &first)
-	if others := slices.Compact(task.Map(all, func(r apitype.OutputRecord) string { return r.Name() }))[1:]; len(others) > 0 {
+	names := slices.Compact(task.Map(all, func(r apitype.OutputRecord) string { return r.Name() }))
+	if others := slices.DeleteFunc(names, func(name string) bool { return name == first.Name() }); len(others) > 0 {
 		detail += fmt.Sprintf(" The output of %s is affected too.", SomeOf(others[:min(len(others), namesShown)], len(others)))
 	}
-	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: l.cure(&first)}
+	return &exit.Error{Code: exit.Bad, Detail: detail, Hint: l.cure(ctx, &first)}
+}
+
+// faultToExplain returns the index of the fault that the error explains. Within the first stage, one that needs a remake comes first,
+// because that retry covers the stage's failed shards too.
+func (l *Logs) faultToExplain() int {
+	found := l.losses.found
+	goesFirst := func(r apitype.OutputRecord) bool { return r.Stage == found[0].Stage && l.needsRemake(&r) }
+	return max(slices.IndexFunc(found, goesFirst), 0)
 }
 
 // explain says what is wrong.
@@ -134,7 +145,7 @@ func (l *Logs) explain(ctx context.Context, r *apitype.OutputRecord) string {
 }
 
 // cure says how to get the right output. It returns "" if the only way is to run the same job again.
-func (l *Logs) cure(r *apitype.OutputRecord) string {
+func (l *Logs) cure(ctx context.Context, r *apitype.OutputRecord) string {
 	step := PrintInOrder(l.job)
 	switch r.Cause {
 	case causeNoSuccess:
@@ -152,23 +163,28 @@ func (l *Logs) cure(r *apitype.OutputRecord) string {
 			return "When the machine answers again, " + step.String()
 		}
 	}
-	return l.remake(r)
+	return l.remakeHint(ctx, r)
 }
 
-// remake suggests a retry if a record is lost output that a later command has asked for in order. Otherwise it returns "".
-func (l *Logs) remake(r *apitype.OutputRecord) string {
-	if !l.Query.InOrder || l.Data || !isLostResult(r) {
+// needsRemake reports whether a record is lost output that a later command has asked for in order.
+func (l *Logs) needsRemake(r *apitype.OutputRecord) bool {
+	return l.Query.InOrder && !l.Data && isLostResult(r)
+}
+
+// remakeHint suggests a retry if a record needs one. Otherwise it returns "".
+func (l *Logs) remakeHint(ctx context.Context, r *apitype.OutputRecord) string {
+	if !l.needsRemake(r) {
 		return ""
 	}
-	return RemakeOutput(l.job, r.Stage, l.losses.lostIn(r.Stage)).String()
+	return remake.Retry{Job: l.job, Stage: r.Stage, Lost: l.losses.lostIn(r.Stage), Selected: l.Query.Shards}.Hint(ctx, l.API)
 }
 
-// offerRemake prints the suggestion of remake where the loss is no error, as at a terminal.
-func (l *Logs) offerRemake() {
+// offerRemake prints the suggestion of remakeHint where the loss is no error, as at a terminal.
+func (l *Logs) offerRemake(ctx context.Context) {
 	if len(l.losses.found) == 0 {
 		return
 	}
-	if hint := l.remake(&l.losses.found[0]); hint != "" {
+	if hint := l.remakeHint(ctx, &l.losses.found[l.faultToExplain()]); hint != "" {
 		l.Report.Note("lanjobs: %s", hint)
 	}
 }
@@ -186,17 +202,6 @@ func (l *losses) lostIn(stage string) (shards []int) {
 		}
 	}
 	return shards
-}
-
-// maxRemade keeps a suggested retry short enough for any shell. The next command that misses output names the other shards.
-const maxRemade = 500
-
-// RemakeOutput returns the step that runs some finished shards again, because their output is lost. It has no --yes: retry first says which
-// later stages it would repeat, and warns of a second pass in place.
-func RemakeOutput(job task.JobID, stage string, shards []int) report.Step {
-	shards = slices.Compact(slices.Sorted(slices.Values(shards)))
-	ref := fmt.Sprintf("%s/%s/%s", job, stage, task.FormatRanges(shards[:min(len(shards), maxRemade)]))
-	return report.Typing(report.RemakeOutput, paste.Command("lanjobs retry %s --all", ref))
 }
 
 // PrintInOrder returns the step that prints each task's output whole, from the attempt that counts.

@@ -9,7 +9,7 @@ import (
 
 func TestDataThatWasDroppedNamesTheSafeWay(t *testing.T) {
 	logs := &Logs{Data: true}
-	if cure := logs.cure(&apitype.OutputRecord{Cause: apitype.CauseDropped}); !strings.Contains(cure, "--results") {
+	if cure := logs.cure(t.Context(), &apitype.OutputRecord{Cause: apitype.CauseDropped}); !strings.Contains(cure, "--results") {
 		t.Errorf("the cure is %q", cure)
 	}
 }

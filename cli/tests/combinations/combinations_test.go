@@ -107,7 +107,7 @@ func (c cell) isPlayable() bool {
 
 // regressionCells are sequences that have once broken a law. Few seeds draw them.
 const regressionCells = `sync:power-cut+update+late-cancel:hasty sync-file:power-cut+update+late-rerun csv:ctrl-c+cancel-waiting+lost-machine
-	shared:lost-machine+more-time sync-shared:lost-machine+pass-over sync-file:ctrl-c+late-update:hasty
+	shared:lost-machine+more-time sync-shared:lost-machine+pass-over sync-file:ctrl-c+late-update:hasty batch-keep:lost-machine+lost-machine+late-hint:hasty
 	json:away+fail+late-hint csv:away+late-hint sync-inplace:rerun folders:late-rerun sync-folders:ctrl-c+cancel-job
 	sync:update+late-pass-over sync-folders:update+late-pass-over`
 

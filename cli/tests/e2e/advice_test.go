@@ -181,6 +181,14 @@ func adviceScenes() []adviceScene {
 			goal: `lanjobs wait lost && lanjobs logs lost -k | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
 		{kind: report.RemakeOutput, name: "at a terminal", isAlone: true, confirms: true, setup: lostOutput, line: `lanjobs logs lost -k`,
 			goal: `lanjobs wait lost && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "a table with a failed task", isAlone: true, confirms: true, setup: lostAndFailed, line: `lanjobs show lost -o csv`,
+			goal: `lanjobs wait lost && lanjobs show lost -o csv | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "records with a failed task", isAlone: true, confirms: true, setup: lostAndFailed, line: `lanjobs logs lost -o json > out`,
+			goal: `lanjobs wait lost && lanjobs logs lost -o json > out && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "ordered output after a failed task", isAlone: true, confirms: true, setup: lostAndFailed, line: `lanjobs logs lost -k > out`,
+			goal: `lanjobs wait lost && lanjobs logs lost -k | grep -c answer | grep -qx 3 && wc -l < ran | grep -qx 5`},
+		{kind: report.RemakeOutput, name: "the failed task is not selected", isAlone: true, confirms: true, setup: lostAndFailed, line: `lanjobs logs lost/main/1-2 -k > out`,
+			goal: `! lanjobs wait lost && lanjobs logs lost/main/1-2 -k | grep -c answer | grep -qx 2 && wc -l < ran | grep -qx 4`},
 
 		{kind: report.ChangeJob, name: "a value", setup: failedFile("valued"), line: `lanjobs retry valued code=0`, goal: succeeds("valued")},
 		{kind: report.ChangeJob, name: "a key", setup: failedFile("keyed"), line: `lanjobs retry keyed --set run=true`, goal: succeeds("keyed")},
@@ -223,6 +231,11 @@ const (
 // lostOutput runs three tasks, and deletes the logs of two. The logs are long, because short ones share a file.
 const lostOutput = `seq 3 | lanjobs run --name lost --here --lines - -- sh -c 'echo >> ran; seq 50000; echo answer-{}' > /dev/null; ` +
 	`grep -rlZ 'answer-[13]' "$LANJOBS_DATA_DIR"/*/log | xargs -0 rm`
+
+// lostAndFailed runs three tasks. The first fails once, and the log of the last is deleted.
+const lostAndFailed = `seq 3 | lanjobs run --name lost --here --lines - -- ` +
+	`sh -c 'echo >> ran; [ {} != 1 ] || ! mkdir tried || exit 3; seq 50000; echo answer-{}' > /dev/null || :; ` +
+	`grep -rlZ answer-3 "$LANJOBS_DATA_DIR"/*/log | xargs -0 rm`
 
 // failedJob submits a job that fails, and leaves no result.
 const failedJob = `lanjobs run --detach --results none -- sh -c 'echo broken; exit 3' > id`
