@@ -12,10 +12,11 @@ import (
 
 // If somebody waits for a task's output, the backup machine gets a copy before the leader hears that the task has exited. A short log
 // is sent together with those of the other reports of a request. A long one is sent while the attempt still has its lease and its slot.
-// If the backup machine fails, the report is sent without the copy.
+// If the backup machine fails, the leader gets the short logs, since the report must reach it anyway. It gets no long ones, because it may
+// have little space or a slow link. Their reports are sent without a copy.
 const (
 	shortLog = 16 << 10
-	// shortLogTimeout is how long the request for short logs may make no progress. Their leases are no longer renewed meanwhile.
+	// shortLogTimeout is how long a request for short logs may make no progress. Their leases are no longer renewed meanwhile.
 	shortLogTimeout = time.Second
 )
 
@@ -25,7 +26,7 @@ func (c *logCopier) queueEndedLog(e *runner.Exit) (long bool) {
 	x := e.Assignment.Execution()
 	to, refused := c.backup()
 	isAwaited := e.HasReader && e.Outcome.End.ByItself()
-	canCopy := to != "" && !refused && c.cfg.Logs != nil
+	canCopy := to != "" && c.cfg.Logs != nil
 	if !isAwaited || !canCopy {
 		if !e.Silent {
 			c.attemptEnded(x)
@@ -36,7 +37,10 @@ func (c *logCopier) queueEndedLog(e *runner.Exit) (long bool) {
 	if !e.Silent {
 		var err error
 		if part, err = c.cfg.Logs.Next(x, output.Copied{}, shortLog); err != nil || !part.Last {
-			return true
+			if refused {
+				c.attemptEnded(x)
+			}
+			return !refused
 		}
 	}
 	c.mu.Lock()
@@ -58,7 +62,7 @@ func (c *logCopier) copyNow(ctx context.Context, x task.ExecutionID) {
 }
 
 // copyShort sends the short logs that queueEndedLog has set aside for these reports to the backup machine, in one request. After a failure it
-// queues the logs for copying in the background.
+// sends them to the leader, and queues them for the next backup machine.
 func (c *logCopier) copyShort(ctx context.Context, reports []*pendingReport) {
 	q := &transport.CopyLogRequest{}
 	c.mu.Lock()
@@ -79,6 +83,9 @@ func (c *logCopier) copyShort(ctx context.Context, reports []*pendingReport) {
 			return
 		}
 		c.setRefused(to, true)
+	}
+	if leader := c.cfg.OtherLeader(); leader != "" && leader != to {
+		(&logSender{cfg: c.cfg, to: leader}).call(ctx, q, shortLogTimeout)
 	}
 	for _, part := range q.Parts {
 		c.attemptEnded(part.Execution)

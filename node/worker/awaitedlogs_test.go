@@ -45,6 +45,27 @@ func TestAwaitedOutputIsCopiedBeforeItsReport(t *testing.T) {
 	})
 }
 
+func TestLeaderGetsShortOutputIfTheBackupMachineFails(t *testing.T) {
+	copies(t, func(l *copyCluster) {
+		l.leader = "mini"
+		l.stores.off["nas"] = true
+		l.setBackup("nas")
+		texts := []string{"meets the failure\n", "knows of the failure\n", strings.Repeat("a long log\n", 30_000)}
+		for i, want := range []string{texts[0], texts[1], ""} {
+			fence := task.Fence(i + 1)
+			l.copyShort(context.Background(), []*pendingReport{l.exits(fence, texts[i])})
+			if got := l.has("mini", fence); got != want {
+				t.Errorf("log %d: the leader has %d bytes before the report, want %d", i, len(got), len(want))
+			}
+		}
+		l.setBackup("pc")
+		time.Sleep(copyEvery + time.Second)
+		for i, text := range texts {
+			l.expect("later", "pc", task.Fence(i+1), text)
+		}
+	})
+}
+
 func TestReportsGoOnWithoutABackupMachine(t *testing.T) {
 	copies(t, func(l *copyCluster) {
 		l.stores.off["nas"] = true

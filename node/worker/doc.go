@@ -90,7 +90,7 @@
 //	node not registered      the worker registers again with all its leases, and kills the tasks whose leases the leader rejects
 //	lease rejected           the task is killed at once; its report is still sent, so that the audit log records the refusal
 //	report lost              the worker retries until the leader acknowledges the report; the leader ignores duplicates
-//	backup machine fails     reports no longer wait for the copy of their output, and the leader chooses another machine
+//	backup machine fails     the leader gets short output that somebody waits for, and chooses another machine
 //	Store fails              the error is logged, and the report stays in memory
 //	disk hangs or fails      the worker accepts no work and renews no leases, so that other machines take over
 //	Run's context ends       tasks keep running, unless Leave or Shutdown has stopped them before

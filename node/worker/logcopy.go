@@ -203,7 +203,7 @@ func (c *logSender) send(ctx context.Context, todo []task.ExecutionID, complete 
 	return true
 }
 
-// call sends one request with parts of logs to the backup machine. For each part it returns how many bytes of that log file the backup machine
+// call sends one request with parts of logs. For each part it returns how many bytes of that log file the other machine
 // now has. ok is false if the request fails.
 func (c *logSender) call(ctx context.Context, q *transport.CopyLogRequest, timeout time.Duration) (sizes []int64, ok bool) {
 	var reply transport.CopyLogReply
@@ -211,7 +211,7 @@ func (c *logSender) call(ctx context.Context, q *transport.CopyLogRequest, timeo
 		return c.cfg.Caller.Call(ctx, c.to, transport.MethodCopyLog, q, &reply)
 	})
 	if err != nil || len(reply.Sizes) != len(q.Parts) {
-		c.cfg.Log.Debug("cannot copy task logs to the backup machine", "node", c.to, "error", err)
+		c.cfg.Log.Debug("cannot copy task logs", "node", c.to, "error", err)
 		return nil, false
 	}
 	return reply.Sizes, true

@@ -56,6 +56,7 @@ type copyCluster struct {
 	stores *copyStores
 	clock  *memnet.Clock
 	logs   string
+	leader task.NodeID
 	*logCopier
 }
 
@@ -63,7 +64,8 @@ func copies(t *testing.T, f func(*copyCluster)) {
 	dir, stores := t.TempDir(), t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		l := &copyCluster{t: t, stores: &copyStores{dir: stores, off: map[task.NodeID]bool{}}, clock: memnet.NewClock(), logs: dir}
-		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), Logs: &output.Folder{Dir: dir}, Caller: l.stores}
+		cfg := &Config{Clock: l.clock, Log: slog.New(slog.DiscardHandler), Logs: &output.Folder{Dir: dir}, Caller: l.stores,
+			OtherLeader: func() task.NodeID { return l.leader }}
 		l.logCopier = newLogCopier(cfg, newLeaseTable(&leaderLink{}, nil, newSignal()))
 		ctx, stop := context.WithCancel(t.Context())
 		var ended sync.WaitGroup
