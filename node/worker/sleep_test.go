@@ -45,17 +45,17 @@ func (g *granter) toldOf() task.Millis { g.mu.Lock(); defer g.mu.Unlock(); retur
 func TestMachineIsKeptAwakeWhileTasksRun(t *testing.T) {
 	bubble(t, func(t *testing.T, l *leaseCluster) {
 		n := l.node(2, 1, lasting(30*time.Second))
-		started := false
-		n.r.onRun = func(*task.Assignment) { started, _ = n.awake.see() }
+		n.r.onRun = func(a *task.Assignment) {
+			if runs, _ := n.awake.see(); !runs {
+				t.Errorf("%v starts before the machine is kept awake", a.Fence)
+			}
+		}
 		l.sleep(time.Second)
 		if runs, _ := n.awake.see(); runs {
 			t.Error("kept awake while nothing runs")
 		}
 		l.g.job("j1", 2, task.DefaultLease(task.DefaultTTL))
 		l.runs(n, 2)
-		if !started {
-			t.Error("told only after the start")
-		}
 		l.g.setDown(true) // the restarted node cannot fetch the job spec
 		n.awake = &fakeAwake{}
 		n.restart()
