@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// This file is the table of what the levels 4 to 14 have added. Apply needs it to replay old logs, so never add to it, and never change it.
+// This file is the table of what the levels 4 to 16 have added. Apply needs it to replay old logs, so never add to it, and never change it.
 // Other code assumes OldestLevel.
 //
 // The order of the two lists is fixed, because Newest returns the first feature of the highest level, and refusals name it. The named
@@ -76,6 +76,8 @@ var newUses = []Feature{
 	Execs, // before StartingOnce, which an exec uses too
 	StartingOnce,
 	MountedWorkdir,
+	StrictDefaults,
+	FolderEntries,
 }
 
 // NextItem is the feature of taking items or numbers one by one.
