@@ -175,3 +175,13 @@ func neverFails(s *syntax.Stmt) bool {
 
 // lastOf returns a list with only the last statement, or an empty one.
 func lastOf(list []*syntax.Stmt) []*syntax.Stmt { return list[max(len(list)-1, 0):] }
+
+// EchoWithEscape returns the line, counted from 1, of the first echo with an escape such as \t, or 0.
+func EchoWithEscape(script string) (line int) {
+	for _, change := range SilentChanges(script) {
+		if change.Kind == EchoEscape {
+			return change.Line
+		}
+	}
+	return 0
+}
