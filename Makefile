@@ -162,8 +162,8 @@ blender: ## the recipe blender beside a direct render (needs Debian's blender an
 ##@ Release
 .PHONY: release-check freeze cross dist uninstall
 
-release-check: ## what is too slow for every change, as root; continues where it stopped (again: STEPS='arm sleep'; keep the passes of earlier commits: SINCE=COMMIT)
-	SINCE='$(SINCE)' bash .ci/release.sh $(STEPS)
+release-check: ## what is too slow for every change, as root; leaves out the steps that have passed with the same inputs (again: STEPS='arm sleep')
+	bash .ci/release.sh $(STEPS)
 
 freeze: ## keep the data and the names of each new release in testdata/compat/releases.txt
 	LANJOBS_CAPTURE=1 $(GO) test -tags e2e ./cli/tests/compat -run TestCapture -count=1

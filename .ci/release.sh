@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
-# The release check. It plays the slow steps of .ci/steps.sh one at a time, goes on after a failure, and notes the commit on which each
-# step has passed. Each step of the virtual machines has a note of its own.
+# The release check. It plays the slow steps of .ci/steps.sh one at a time, goes on after a failure, and notes the hash of the inputs
+# with which each step has passed. Each step of the virtual machines has a note of its own.
 #
-#   make release-check                  the steps that have not passed on this commit
-#   make release-check SINCE=COMMIT     the steps that have not passed on COMMIT or a later one
+#   make release-check                  the steps that have not passed with their present inputs
 #   make release-check STEPS='NAME...'  these steps, even if they have passed; a name may be a part of a VM step's, as in vm or sleep/idle
 #   bash .ci/release.sh --table         no step
 set -uo pipefail
@@ -17,65 +16,65 @@ refuse() {
 	exit 2
 }
 
-# The notes have a line STEP COMMIT for each step that has passed. Only this script writes them, and git ignores them.
+# The notes have a line STEP HASH for each pass. Only this script writes them, and git ignores them.
 notes=.ci/passed.txt
-
-# clean_commit prints the commit of the checkout, or nothing if a file differs from that commit.
-clean_commit() {
-	local changes
-	changes=$(git status --porcelain --untracked-files=normal) && [ -z "$changes" ] && git rev-parse HEAD
-}
-
 touch "$notes" || exit
-commit=$(clean_commit)
 
-unchanged() { [ -n "$commit" ] && [ "$(clean_commit)" = "$commit" ]; }
+# hash_of STEP prints the hash of Go's version and of a step's inputs, committed or not. An index of its own leaves the user's alone.
+hash_of() (
+	folder=$(mktemp -d) || exit
+	trap 'rm -r "$folder"' EXIT
+	cp -p "$(git rev-parse --git-path index)" "$folder/index" || exit
+	export GIT_INDEX_FILE=$folder/index
+	git add --all && { go version && inputs "$1"; } | git hash-object --stdin
+)
 
-# note STEP COMMIT replaces the line of a step. The commit - takes back an earlier pass.
-note() {
-	local others
-	unchanged || return 0
-	others=$(awk -v step="$1" '$1 != step' "$notes") || exit
-	printf '%s\n' "$others" "$1 $2" | awk 'NF && $2 != "-"' | LC_ALL=C sort -o "$notes"
+# hashes holds what read_hashes has last found. The steps of the virtual machines share the entry vm.
+declare -A hashes
+read_hashes() {
+	local step
+	for step; do
+		hashes[$step]=$(hash_of "$step") || refuse "cannot read the inputs of the step $step"
+	done
 }
 
-passed_on() { awk -v step="$1" 'BEGIN { on = "-" } $1 == step { on = $2 } END { print on }' "$notes"; }
+line_of() { echo "$1 ${hashes[${1%%/*}]}"; }
 
-# counts STEP reports whether a step has passed on this commit, or on one that SINCE allows.
-counts() {
-	local on
-	on=$(passed_on "$1")
-	[ "$on" != - ] || return 1
-	[ "$on" != "$commit" ] || return 0
-	[ -n "${SINCE:-}" ] && git merge-base --is-ancestor "$SINCE" "$on"
+has_passed() { grep -qxF "$(line_of "$1")" "$notes"; }
+
+note() {
+	if [ "$(hash_of "${1%%/*}")" = "${hashes[${1%%/*}]}" ]; then
+		line_of "$1" >>"$notes"
+	else
+		echo "the inputs of $1 have changed while it ran, so it stays open" >&2
+	fi
+}
+
+forget() {
+	local others
+	others=$(grep -vxF "$(line_of "$1")" "$notes")
+	echo "$others" >"$notes"
 }
 
 table() {
-	local step on remark here=0 kept=0 open=0
-	printf '\n%-52s %s\n' step 'passed on'
+	local step result open=0
+	read_hashes "${before_release[@]}"
+	printf '\n%-52s %-8s  %s\n' step inputs result
 	for step in "${steps[@]}"; do
-		on=$(passed_on "$step")
-		if [ "$on" = "$commit" ]; then
-			remark='' here=$((here + 1))
-		elif counts "$step"; then
-			remark=' kept' kept=$((kept + 1))
-		else
-			remark=' open' open=$((open + 1))
-		fi
-		printf '%-52s %.8s%s\n' "$step" "$on" "$remark"
+		result=passed
+		has_passed "$step" || result=open open=$((open + 1))
+		printf '%-52s %.8s  %s\n' "$step" "${hashes[${step%%/*}]}" $result
 	done
-	echo "$here passed on this commit, $kept kept from other commits, $open open"
+	echo "$((${#steps[@]} - open)) passed, $open open"
 }
 
-# note_vm_steps copies the output of the step vm, and notes each of its steps as soon as that has ended.
+# note_vm_steps copies the output of the step vm, and notes each of its steps as soon as that has passed.
 note_vm_steps() {
-	local line step result='^ *--- (PASS|FAIL): TestVM/([^/]+/[^/#]+)(#[0-9]+)?/([^ ]+) ' # go test numbers the parts that share a system
+	local line passed='^ *--- PASS: TestVM/([^/]+/[^/#]+)(#[0-9]+)?/([^ ]+) ' # go test numbers the parts that share a system
 	trap '' INT # read on while the test cleans up
 	while IFS= read -r line; do
 		printf '%s\n' "$line"
-		[[ $line =~ $result ]] || continue
-		step=vm/${BASH_REMATCH[2]}/${BASH_REMATCH[4]}
-		if [ "${BASH_REMATCH[1]}" = PASS ]; then note "$step" "$commit"; else note "$step" -; fi
+		if [[ $line =~ $passed ]]; then note "vm/${BASH_REMATCH[1]}/${BASH_REMATCH[3]}"; fi
 	done
 }
 
@@ -85,14 +84,6 @@ play_vm() {
 	names=$(printf '%s\n' "${@#vm/}" | paste -sd '|')
 	RUN="^($names)\\z" bash .ci/run vm | note_vm_steps # make would expand a $
 }
-
-stop_if_changed() {
-	[ -z "$commit" ] || unchanged || refuse "the checkout has changed during the check, so no further step could be noted. See: git status"
-}
-
-if [ -n "${SINCE:-}" ] && ! git rev-parse --quiet --verify "$SINCE^{commit}" >/dev/null; then
-	refuse "SINCE=$SINCE is no commit. To see those on which steps have passed, type: bash .ci/release.sh --table"
-fi
 
 steps=()
 for step in "${before_release[@]}"; do
@@ -121,14 +112,14 @@ is_chosen() {
 	for name; do
 		[[ /$step/ != *"/$name/"* ]] || return 0
 	done
-	[ $# -eq 0 ] && ! counts "$step"
+	[ $# -eq 0 ] && ! has_passed "$step"
 }
 
-[ -n "$commit" ] || echo "the checkout has changes that are not committed, so no step will be noted" >&2
+read_hashes "${before_release[@]}"
 vm_steps=() other_steps=()
 for step in "${steps[@]}"; do
 	is_chosen "$step" "$@" || continue
-	[ $# -eq 0 ] || note "$step" - # a step that is to be repeated stays open after an interruption
+	forget "$step" # a step that is repeated stays open after a failure or an interruption
 	case $step in
 	vm/*) vm_steps+=("$step") ;;
 	*) other_steps+=("$step") ;;
@@ -138,20 +129,14 @@ done
 trap table EXIT
 trap 'exit 130' INT
 status=0
-if [ ${#vm_steps[@]} -gt 0 ]; then
-	play_vm "${vm_steps[@]}" || status=1
-	stop_if_changed
-fi
+[ ${#vm_steps[@]} -eq 0 ] || play_vm "${vm_steps[@]}" || status=1
 for step in "${other_steps[@]}"; do
-	if bash .ci/run "$step"; then
-		note "$step" "$commit"
-	else
-		note "$step" -
-		status=1
-	fi
-	stop_if_changed
+	read_hashes "$step" # they may have changed during the steps before it
+	forget "$step"
+	if bash .ci/run "$step"; then note "$step"; fi
 done
-for step in "${vm_steps[@]}"; do
-	[ -z "$commit" ] || counts "$step" || status=1 # also if make vm has left a step out
+read_hashes "${before_release[@]}"
+for step in "${vm_steps[@]}" "${other_steps[@]}"; do
+	has_passed "$step" || status=1 # also if make vm has left a step out
 done
 exit $status

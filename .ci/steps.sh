@@ -258,3 +258,20 @@ step-vm-names() { # the names of the steps of vm
 step-vm() { # real Debian machines under qemu, each step on one system
 	nice -n -15 make vm # an emulated machine needs its CPU at once when it goes to sleep
 }
+
+# inputs STEP lists the files on which a step of the release check depends, with their hashes. A step without a line depends on all files.
+inputs() {
+	case $1 in
+	sim-all | race-clusters | race-hundred) git ls-files --stage ':!cli' ':!*.md' && git ls-files --stage cli/tests/strictgo ;;
+	cross) code_and ;;
+	vm) code_and cli/tests/vm ;;
+	chaos-mutants) code_and cli/tests/chaos ;;
+	combinations-all) code_and cli/tests/combinations ;;
+	interruptions-all | real-programs) code_and cli/tests/interruptions '*.md' ;;
+	e2e-all | ffmpeg-all | blender | nas | other-tools) code_and cli/tests/e2e '*.md' ;;
+	*) git ls-files --stage ;;
+	esac
+}
+
+# code_and PATH... lists all files but tests and documents, and the named ones. The program embeds the document of the recipes.
+code_and() { git ls-files --stage ':!*_test.go' ':!*.md' && git ls-files --stage task/spec/recipe/files "$@"; }

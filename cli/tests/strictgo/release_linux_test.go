@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -14,15 +15,16 @@ import (
 )
 
 // fakeReleaseSteps replaces .ci/steps.sh. Each step writes its name to $PLAYED. The step $FAILS fails, the step $STOPS gets a Ctrl-C,
-// the step $EDITS changes the checkout, and the step $LOST is not played.
+// the step $EDITS changes its inputs, and the step $LOST is not played. A step's inputs are the files shared and STEP.in.
 const fakeReleaseSteps = `
 every_change=() before_release=(vm arm fuzz)
 declare -A debian=() conda=() beside=()
-go() { ln -s "$(type -P true)" "$GO"; }
+go() { if [ "$1" = version ]; then echo "${VERSION:-1}"; else ln -s "$(type -P true)" "$GO"; fi; }
+inputs() { git ls-files --stage shared "$1.in"; }
 stub() {
 	printf '%s ' "$1" >>"$PLAYED"
 	[ "$1" != "${STOPS:-}" ] || kill -INT 0
-	[ "$1" != "${EDITS:-}" ] || touch new
+	[ "$1" != "${EDITS:-}" ] || echo more >>"$1.in"
 	[ "$1" != "${FAILS:-}" ]
 }
 step-arm() { stub arm; }
@@ -51,7 +53,6 @@ func TestReleaseCheckContinuesWhereItStopped(t *testing.T) {
 	}
 	const functions = `
 save() { git add . && git -c user.name=a -c user.email=a@b commit -q -m saved; }
-commit() { touch "$1.go" && save && git tag "$1"; }
 check() { setsid --wait bash .ci/release.sh "$@"; }
 `
 	shell := func(script string) (output string, code int) {
@@ -61,34 +62,31 @@ check() { setsid --wait bash .ci/release.sh "$@"; }
 		out, _ := cmd.CombinedOutput()
 		return strings.Join(strings.Fields(string(out)), " "), cmd.ProcessState.ExitCode()
 	}
-	// Each case begins where the one before it has ended. A and B stand for the commits with these tags.
+	// Each case begins where the one before it has ended.
 	for _, c := range []struct {
 		script, played, says string
 		code                 int
 	}{
-		{"rm -f .ci/passed.txt; git init -q; commit A; STOPS=keep-long check", "keep keep-long", "keep A vm/deb/net/keep-long - open arm - open fuzz - open", 130},
-		{"FAILS=arm check", "keep-long arm fuzz", "keep A vm/deb/net/keep-long A arm - open fuzz A", 1},
-		{"check", "arm", "4 passed on this commit, 0 kept from other commits, 0 open", 0},
-		{"check", "", "0 open", 0},
-		{`save; git clone -q . "$PLAYED.clone"; cd "$PLAYED.clone"; check --table`, "", "arm - open fuzz - open", 0},
-		{"commit B; check --table", "", "arm A open fuzz A open", 0},
-		{"SINCE=A check keep arm", "keep arm", "keep B vm/deb/net/keep-long A kept arm B fuzz A kept", 0},
-		{"SINCE=A check", "", "2 passed on this commit, 2 kept from other commits, 0 open", 0},
-		{"SINCE=B FAILS=keep-long check", "keep-long fuzz", "keep-long - open arm B fuzz B", 1},
-		{"LOST=keep-long check", "", "keep-long - open", 1},
-		{"touch new; check", "keep keep-long arm fuzz", "keep-long - open", 0},
-		{"rm new; STOPS=keep check vm fuzz", "keep", "keep - open vm/deb/net/keep-long - open arm B fuzz - open", 130},
-		{"EDITS=keep-long check", "keep keep-long", "keep-long - open arm B fuzz - open", 2},
+		{"rm -f .ci/passed.txt; git init -q; touch shared; save; STOPS=keep-long check", "keep keep-long", "keep passed vm/deb/net/keep-long open arm open fuzz open", 130},
+		{"FAILS=arm check", "keep-long arm fuzz", "keep passed vm/deb/net/keep-long passed arm open fuzz passed", 1},
+		{"check", "arm", "4 passed, 0 open", 0},
+		{"touch other; save; check", "", "4 passed, 0 open", 0},
+		{`git clone -q . "$PLAYED.clone"; cd "$PLAYED.clone"; check --table`, "", "0 passed, 4 open", 0},
+		{"VERSION=2 check --table", "", "0 passed, 4 open", 0},
+		{"touch arm.in; check; git status --short", "arm", "4 passed, 0 open ?? arm.in", 0},
+		{"save; check", "", "4 passed, 0 open", 0},
+		{"chmod +x arm.in; check --table", "", "arm open fuzz passed", 0},
+		{"rm shared; check --table", "", "0 passed, 4 open", 0},
+		{"git checkout -q .; check", "", "4 passed, 0 open", 0},
+		{"FAILS=keep check keep arm", "keep arm", "keep open vm/deb/net/keep-long passed arm passed", 1},
+		{"LOST=keep check", "", "keep open", 1},
+		{"STOPS=keep check vm fuzz", "keep", "keep open vm/deb/net/keep-long open arm passed fuzz open", 130},
+		{"EDITS=fuzz check", "keep keep-long fuzz", "the inputs of fuzz have changed", 1},
+		{"rm fuzz.in; check --table", "", "arm passed fuzz open", 0},
 		{"check kee", "", `no step "kee"`, 2},
-		{"SINCE=C check", "", "SINCE=C is no commit", 2},
 	} {
 		output, code := shell(`: >"$PLAYED"; ` + c.script)
-		for _, tag := range []string{"A", "B"} {
-			commit, status := shell("git rev-parse " + tag)
-			if status == 0 {
-				output = strings.ReplaceAll(output, commit[:8], tag)
-			}
-		}
+		output = regexp.MustCompile(` [0-9a-f]{8}\b`).ReplaceAllString(output, "")
 		steps, _ := shell(`cat "$PLAYED"`)
 		if code != c.code || steps != c.played || !strings.Contains(output, c.says) {
 			t.Fatalf("%s: exit %d after %q, want %d after %q, and %q:\n%s", c.script, code, steps, c.code, c.played, c.says, output)
