@@ -94,7 +94,7 @@ func (c *Call) retypeFlags(sorted []string) (line []string) {
 		key, variable, text := variableOf(flag)
 		switch {
 		case text == "" || !c.maySpillSecret(variable, text):
-		case key == "env."+variable && c.Machine.Getenv(variable) == text: // this means the same
+		case key == "env."+variable && task.EscapeVars(c.Machine.Getenv(variable)) == text: // this means the same
 			flag.Value = key
 		case !c.Screen.ErrTTY:
 			flag.Value = key

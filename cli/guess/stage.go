@@ -19,7 +19,8 @@ func (j *Job) stage(index int) *stage {
 	if s := j.stages[index]; s != nil {
 		return s
 	}
-	st := &j.Spec.Stages[index]
+	st := new(j.Spec.Stages[index])
+	st.Command = shell.AsWritten(st.Command)
 	s := &stage{StageSpec: st, job: j, run: &script{getenv: j.Getenv}, setup: &script{getenv: j.Getenv}}
 	s.setup.readKey(st, st.Setup)
 	s.run.readKey(st, st.Run)

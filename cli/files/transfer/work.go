@@ -13,6 +13,7 @@ import (
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/recipe"
+	"lanjobs/task/spec/shell"
 )
 
 // SpecHash hashes everything that a job's results depend on besides its items: the fields selected by task.ForSync. Manifests store the
@@ -31,7 +32,7 @@ func SpecHash(spec *task.Spec, sumOf func(task.File) task.Sum) string {
 		if len(st.MoreFilesFrom) > 0 {
 			add("files_from", st.MoreFilesFrom...)
 		}
-		add("command", st.Command...)
+		add("command", shell.AsWritten(st.Command)...)
 		if st.ItemIsStdin {
 			add("stdin")
 		}

@@ -7,6 +7,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/spec/runline"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/clip"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
@@ -33,9 +34,9 @@ func (o Origin) commandOf(st *task.StageSpec) string {
 	case o.Kind == Crontab:
 		return join(st.Command, func(word string) string { return quote(unescaped(word)) })
 	case o.Kind == Command && len(st.Items) > 0:
-		return join(st.Command, func(word string) string { return o.typedWord(st, word) })
+		return join(shell.AsWritten(st.Command), func(word string) string { return o.typedWord(st, word) })
 	}
-	return join(st.Command, quote)
+	return join(shell.AsWritten(st.Command), quote)
 }
 
 func unescaped(word string) string { return strings.ReplaceAll(word, "$${", "${") }

@@ -11,7 +11,7 @@ import (
 // Command is the command of a stage, with what is needed to expand it.
 //
 // The values of the LANJOBS_ variables and of PWD are data: the job's author has not chosen them. So are the parts of Env that come from
-// them. All other variables are the author's own text, and are inserted as they are.
+// them. All other variables are the author's own text, and are inserted as they are, unless LeaveVariables has left them to a shell.
 type Command struct {
 	Words  []string
 	Env    []task.KV                        // the stage's env, as written
@@ -86,7 +86,7 @@ const (
 // ${LANJOBS_ITEMS} is repeated for each item, as in --in=a --in=b. In program text the items stand side by side.
 func (x *expansion) markWords() (words []string, atHome []bool, err error) {
 	code, size := findCode(x.Words), 0
-	for i, word := range x.Words {
+	for i, word := range x.withTaskValues() {
 		groups := [][]string{x.Items}
 		inProgram := code.has(i) && word != "${"+task.ItemsVar+"}"
 		if len(x.Items) > 0 && !inProgram && slices.Contains(task.VarsIn(word), task.ItemsVar) {

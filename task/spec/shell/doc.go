@@ -4,6 +4,8 @@
 // the program text (findCode), and then quotes the values for sh (protectScript) or cmd (protectCmd). For any other interpreter it refuses
 // a value that could change the program (check).
 //
+// The author's own variables in shell code are not inserted: LeaveVariables leaves them to the shell when a job file is loaded.
+//
 // For a script it tells which interpreter the script was written for (Shebang, WrittenFor), and what a script of sh does (OutlineOf).
 // Ask it instead of searching shell text with patterns, which know neither quotes nor comments. It also finds what submit refuses in a
 // script: SilentChanges and SavingTrap.

@@ -16,33 +16,49 @@ type code struct {
 
 func (c code) has(word int) bool { return word >= c.from && word < c.to }
 
-// findCode finds the program text in a command. No list can name all programs that run their arguments, as nice and sudo do. So the name
-// of an interpreter counts in any place, if what it would read looks like a program. That of grep -c awk FILE does not.
+// isShell reports whether sh or one of its relatives reads the text.
+func (c code) isShell() bool {
+	return c.interpreter == sh || c.interpreter != nil && listed("eval trap su runuser flock ssh", programName(c.program))
+}
+
+// findCode finds the first program text in a command.
 func findCode(words []string) code {
-	for i, word := range words {
-		in := interpreterOf(word)
-		if in == nil {
-			continue
-		}
-		args := words[i+1:]
-		from := in.operandIn(args)
-		if in.operand == 0 {
-			from = in.afterFlagIn(args, i == 0)
-		}
-		if from < 0 {
-			continue
-		}
-		text := in.textAt(args, from)
-		c := code{in, word, i + 1 + from, i + 1 + from + len(text)}
-		switch {
-		case i == 0:
-			return c
-		case in.operand == 2 && isOnlyNamed(in, words[i-1], args[from-1]):
-		case in.looksLikeProgram(text...):
-			return c
-		case in == sh && !slices.ContainsFunc(words[:i], searches):
+	for i := range words {
+		if c := codeAt(words, i); c.interpreter != nil {
 			return c
 		}
+	}
+	return code{}
+}
+
+// codeAt finds the program text of the interpreter that a word of a command names. No list can name all programs that run their arguments,
+// as nice and sudo do. So the name of an interpreter counts in any place, if what it would read looks like a program. That of
+// grep -c awk FILE does not.
+func codeAt(words []string, i int) code {
+	word, args := words[i], words[i+1:]
+	program, isEntrypoint := strings.CutPrefix(word, "--entrypoint=")
+	isEntrypoint = isEntrypoint || i > 0 && words[i-1] == "--entrypoint" // docker takes the image before the flags of this program
+	in := interpreterOf(program)
+	if in == nil {
+		return code{}
+	}
+	from := in.operandIn(args)
+	if in.operand == 0 || in == sh && isEntrypoint {
+		from = in.afterFlagIn(args, i == 0)
+	}
+	if from < 0 {
+		return code{}
+	}
+	text := in.textAt(args, from)
+	c := code{in, program, i + 1 + from, i + 1 + from + len(text)}
+	switch {
+	case i == 0:
+		return c
+	case in.operand == 2 && isOnlyNamed(in, words[i-1], args[from-1]):
+	case in.looksLikeProgram(text...):
+		return c
+	case in == sh && !slices.ContainsFunc(words[:i], searches):
+		return c
 	}
 	return code{}
 }

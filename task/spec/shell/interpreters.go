@@ -30,13 +30,13 @@ var (
 	pwsh   = &interpreter{names: "pwsh powershell", rest: true, line: true, special: "‘’‚‛“”„", safeForm: readVariable + "$env:LANJOBS_ITEM"}
 	python = &interpreter{names: "python pypy py", literal: true, safeForm: `Pass it as an argument: python3 -c 'import sys; … sys.argv[1] …' "${LANJOBS_ITEM}"`}
 	sql    = &interpreter{names: "psql mysql mariadb", literal: true, safeForm: readAsParameter}
+	ssh    = &interpreter{names: "ssh", operand: 2, valued: "BbcDEeFIiJLlmOoPpQRSWw", rest: true, line: true,
+		safeForm: `Let bash quote it: bash -c 'ssh HOST PROGRAM "$(printf %q "$LANJOBS_ITEM")"'`}
 
-	interpreters = []*interpreter{sh, sed, cmd, pwsh, python, sql,
+	interpreters = []*interpreter{sh, sed, cmd, pwsh, python, sql, ssh,
 		{names: "eval", operand: 1, rest: true, safeForm: readVariable + `'… "$LANJOBS_ITEM" …'`},
 		{names: "trap", operand: 1, line: true, safeForm: readVariable + `'… "$LANJOBS_ITEM" …'`},
 		{names: "su runuser flock fish csh tcsh", line: true, safeForm: readVariable + `'… "$LANJOBS_ITEM" …'`},
-		{names: "ssh", operand: 2, valued: "BbcDEeFIiJLlmOoPpQRSWw", rest: true, line: true,
-			safeForm: `Let bash quote it: bash -c 'ssh HOST PROGRAM "$(printf %q "$LANJOBS_ITEM")"'`},
 		{names: "perl", special: "@", safeForm: readVariable + "$ENV{LANJOBS_ITEM}"},
 		{names: "awk gawk mawk", operand: 1, valued: "Fv", literal: true, safeForm: readVariable + `ENVIRON["LANJOBS_ITEM"]`},
 		{names: "sqlite", operand: 2, rest: true, literal: true, safeForm: readAsParameter},

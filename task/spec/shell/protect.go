@@ -61,11 +61,10 @@ func holder(i int) string { return "lanjobs_value" + strconv.Itoa(i) }
 func (x *expansion) withoutVariable(v value, at spot) (text string, ok bool) {
 	q := at.quoting
 	plain := !strings.ContainsAny(v.text, shellSpecial)
-	replaced := q == bare || q == double || q == document || q == arithmetic // the shell replaces variables here
 	switch {
-	case v.kind == ownData && replaced:
+	case v.kind == ownData && q.expands():
 		return quoted("${"+v.name+"}", q), true
-	case v.kind == ownText && replaced:
+	case v.kind == ownText && q.expands():
 		return "${" + v.name + "}", true
 	case v.kind == gap && q == double:
 		return `" "`, true
@@ -119,8 +118,8 @@ var setting = lazy.Regexp(`(?:^|[\s;&|(])(?:(\w+)\+?=|for\s+(\w+)|read\s([^;&|<\
 
 type pattern = func() *regexp.Regexp
 
-// setIn returns the names of the variables that a script may set. They are left to the shell: replacing the ${PWD} of
-// sh -c 'cd sub && echo ${PWD}' beforehand would insert the old value.
+// setIn returns the names of the variables that a script may set. They are left to the shell also in a stored spec that has not passed
+// LeaveVariables: replacing the ${PWD} of sh -c 'cd sub && echo ${PWD}' beforehand would insert the old value.
 func setIn(script string) (names []string) {
 	if !strings.Contains(script, "${") {
 		return nil

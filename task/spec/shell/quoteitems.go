@@ -15,8 +15,7 @@ func QuoteItems(words []string) []string {
 		return words
 	}
 	var vars []string
-	// The escape $${ must survive this expansion.
-	text, _ := task.ExpandVars(strings.ReplaceAll(words[c.from], "$${", "$$${"), task.MaxSpecBytes, func(name string) (string, bool) {
+	text, _ := task.ExpandVars(keepingEscapes(words[c.from]), task.MaxSpecBytes, func(name string) (string, bool) {
 		if !task.IsItemVar(name) {
 			return "", false
 		}

@@ -41,7 +41,7 @@ func scriptOf(st *task.StageSpec) string {
 	for i := len(st.Command) - 1; i >= 2; i-- {
 		isScriptFlag := strings.HasPrefix(st.Command[i-1], "-") && strings.HasSuffix(st.Command[i-1], "c")
 		if isScriptFlag && interpreterOf(st.Command[i-2]) == sh {
-			return strings.ReplaceAll(st.Command[i], "$${", "${")
+			return strings.ReplaceAll(AsWritten(st.Command)[i], "$${", "${")
 		}
 	}
 	if first, hasFirst := Shebang(st.Run); hasFirst && !first.IsShell() {

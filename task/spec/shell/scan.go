@@ -25,6 +25,9 @@ const (
 	comment
 )
 
+// expands reports whether the shell replaces variables there.
+func (q quoting) expands() bool { return q == bare || q == double || q == document || q == arithmetic }
+
 // A spot is the place of a mark in a script.
 type spot struct {
 	quoting quoting

@@ -20,6 +20,7 @@ import (
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/mentions"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/names"
 	"lanjobs/task/text/wording"
@@ -65,7 +66,7 @@ var unbracedItemVar = lazy.Regexp(`\$(LANJOBS_ITEM\w*)`)
 // ResultsOfItem returns the per-item patterns for a result pattern of any stage (see perItemPatterns). sample is any item of the stage.
 func ResultsOfItem(st *task.StageSpec, sample, pattern string) []string {
 	script := strings.ReplaceAll(unbracedItemVar().ReplaceAllString(st.Run, "$${$1}"), `"`, "")
-	f := &jobFile{Command: slices.Concat(st.Command, mentions.Tokens(script))}
+	f := &jobFile{Command: slices.Concat(shell.AsWritten(st.Command), mentions.Tokens(script))}
 	return f.perItemPatterns(&list{Items: []string{sample}}, pattern)
 }
 

@@ -108,7 +108,7 @@ func isSystemPath(name string) bool {
 
 // AbsoluteNamesIn returns the absolute paths in a stage's command, except for the program itself and system paths.
 func AbsoluteNamesIn(st *task.StageSpec) []string {
-	words := st.Command
+	words := shell.AsWritten(st.Command)
 	if len(words) == 0 {
 		words = []string{"sh", st.Run}
 	}
