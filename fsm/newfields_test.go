@@ -165,7 +165,7 @@ func readReleasedFields(t *testing.T, today []ledgerRecord) releasedFields {
 	if !*update {
 		t.Fatalf("%s is of commit %s, but the newest release is %s: make freeze", releasedFieldsFile, released.commit, newest)
 	}
-	lines := []string{releasedFieldsNote, fmt.Sprintf(releasedFieldsHead, newest, Level)}
+	lines := []string{releasedFieldsNote, fmt.Sprintf(releasedFieldsHead, newest, capturedLevel(t, newest))}
 	for _, r := range today {
 		lines = append(lines, r.name)
 		for _, field := range r.fields {
@@ -176,6 +176,17 @@ func readReleasedFields(t *testing.T, today []ledgerRecord) releasedFields {
 		t.Fatal(err)
 	}
 	return parseReleasedFields(t)
+}
+
+// capturedLevel returns the level that the captured cluster of a release has reported. The checkout may have a higher one already.
+func capturedLevel(t *testing.T, commit string) int {
+	var answers struct {
+		Status struct{ Level int }
+	}
+	if err := json.Unmarshal(readFile(t, compatDir, commit+"/answers.json"), &answers); err != nil {
+		t.Fatal(err)
+	}
+	return answers.Status.Level
 }
 
 func parseReleasedFields(t *testing.T) releasedFields {

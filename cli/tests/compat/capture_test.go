@@ -40,6 +40,7 @@ func TestCapture(t *testing.T) {
 		f.carried()
 		f.autosaved()
 		f.steered()
+		f.kept()
 		f.check(os.CopyFS(final, os.DirFS(f.out)))
 	}
 }

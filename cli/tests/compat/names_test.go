@@ -136,14 +136,11 @@ func capturedLines(t *testing.T, commit, file string) []string {
 	return strings.Split(strings.TrimSpace(repo.ReadText(t, harness.CompatDir, commit, file)), "\n")
 }
 
-// withdrawnField was set only in answers that are now refused, because the name is ambiguous. The changelog has the upgrade step.
-const withdrawnField = "callers_job"
-
 func TestNamesOfTheNewestReleaseStay(t *testing.T) {
 	harness.EachCommit(t, []string{harness.Newest(t)}, func(t *testing.T, commit string) {
 		names := namesOf(harness.NewDesk(t, "lanjobs"), repo.Root)
 		for _, name := range capturedLines(t, commit, "names.txt") {
-			if _, found := slices.BinarySearch(names, name); !found && !strings.HasSuffix(name, withdrawnField) {
+			if _, found := slices.BinarySearch(names, name); !found {
 				t.Errorf("gone or changed: %s", name)
 			}
 		}

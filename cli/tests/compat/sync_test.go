@@ -297,6 +297,11 @@ func unpackSyncFolders(t *testing.T, commit string) (root string) {
 // unpackWithDates returns a new folder that has the files of a captured archive.
 func unpackWithDates(t *testing.T, commit, name string) (root string) {
 	root = t.TempDir()
+	unpackWithDatesInto(t, commit, name, root)
+	return root
+}
+
+func unpackWithDatesInto(t *testing.T, commit, name, root string) {
 	compressed, err := gzip.NewReader(strings.NewReader(repo.ReadText(t, harness.CompatDir, commit, name)))
 	if err != nil {
 		t.Fatal(err)
@@ -305,7 +310,7 @@ func unpackWithDates(t *testing.T, commit, name string) (root string) {
 	for {
 		header, err := archive.Next()
 		if err == io.EOF {
-			return root
+			return
 		}
 		if err != nil {
 			t.Fatal(err)

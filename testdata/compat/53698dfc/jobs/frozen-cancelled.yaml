@@ -1,0 +1,3 @@
+name: cancelled
+placement: {require: [gpu=true]}
+run: echo never

@@ -1,0 +1,3 @@
+name: everyone
+broadcast: true
+run: echo "$LANJOBS_NODE"

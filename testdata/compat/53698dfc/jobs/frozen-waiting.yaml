@@ -1,0 +1,4 @@
+name: waiting
+placement: {require: [gpu=true]}
+env: {SECRET: hush}
+run: echo never

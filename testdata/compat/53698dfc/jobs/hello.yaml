@@ -1,0 +1,2 @@
+name: hello
+run: echo "hello from $(hostname)"
