@@ -52,7 +52,7 @@ if [ "${1:-}" = units ]; then
 	"${GO:-go}" test -vet=off -exec wine -count=1 ./task ./task/format/apitype ./task/text/typo ./task/system/{bytelock,localsock,mswin} ./task/runner/others ./transport/pake ./cli/system ./node/machine/callers
 	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'ClosedPipe|LookAtStandardInput' ./cli/jobwork/follow ./cli/command
 	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'Refused|YAML|Invisible|ClockChanges' ./task/spec/jobfile ./task/policy/schedule ./task/spec/validate
-	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|IsBeingRead|HasItsFileOpen|WindowsShutsDown|Suspended' ./task/runner/{preflight,output,files,guard} ./cli/localnode/service ./task/system/{fsync,fileop} ./task/folders/replaced
+	"${GO:-go}" test -vet=off -exec wine -count=1 -run 'CmdScripts|AReaderKeeps|IsBeingRead|HasItsFileOpen|WindowsShutsDown|Suspended|BuildServers' ./task/runner/{preflight,output,files,guard,process} ./cli/localnode/service ./task/system/{fsync,fileop} ./task/folders/replaced
 	LANJOBS_SEEDS=9 "${GO:-go}" test -vet=off -exec wine -count=1 -skip BehindALink ./cli/files/syncer
 	exit
 fi

@@ -95,8 +95,7 @@ func TestOnlyAWholeStateIsSavedAfterAStop(t *testing.T) {
 			b.awaitReady(x)
 			b.r.Stop(x, task.StopDrain, task.Hour)
 			e := b.exit(x)
-			runsAgain := e.Outcome.End == task.EndDrained // despite its own stop_grace
-			if stored.last() != c.want || runsAgain != (c.period != 0) {
+			if stored.last() != c.want || e.Outcome.End != task.EndDrained {
 				t.Errorf("saved %q; the task: %+v", stored.last(), e.Outcome)
 			}
 		})

@@ -91,11 +91,9 @@ func (c *checkpointer) saveNow(ctx context.Context, text []byte) (reply taskclie
 	case bytes.Equal(text, last.Data):
 		return taskclient.CheckpointReply{Seq: last.Seq, Note: keptEarlier}, nil
 	}
-	if c.record.SavesOutput {
-		save.Output, err = readOutputFile(c.paths.Output)
-		if err != nil {
-			return reply, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the file $LANJOBS_OUTPUT cannot be saved: %v", err), "")
-		}
+	save.Output, err = readOutputFile(c.paths.Output)
+	if err != nil {
+		return reply, task.NewProblem(task.ErrInvalid, fmt.Sprintf("the file $LANJOBS_OUTPUT cannot be saved: %v", err), "")
 	}
 	record := func(ctx context.Context, set *task.CheckpointFiles) (err error) {
 		if set != nil {
@@ -138,11 +136,8 @@ const (
 func (c *checkpointer) lookForUnsaved(textSize int) task.Unsaved {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.record.SavesOutput && !c.record.savesCheckpointFiles() { // refuseLeftFiles has looked, or a stored stage has checkpoint_files: []
+	if c.record.SavesOutput && !c.record.savesCheckpointFiles() { // refuseLeftFiles has looked, or the stage has checkpoint_files: []
 		return task.Unsaved{}
-	}
-	if c.unsaved.Kind < task.UnsavedOutput && !c.record.SavesOutput && hasContent(c.paths.Output) {
-		c.unsaved = task.Unsaved{Kind: task.UnsavedOutput}
 	}
 	w, began := c.record.Workspace, c.clock.Awake()
 	isResting := began < c.nextLook && !exists(c.paths.Stop)
@@ -161,11 +156,6 @@ func (c *checkpointer) lookForUnsaved(textSize int) task.Unsaved {
 		c.nextLook = began + restPerLook*took
 	}
 	return c.unsaved
-}
-
-func hasContent(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.Size() > 0
 }
 
 // readOutputFile returns the content of a LANJOBS_OUTPUT file, or nil if the task has not made one.

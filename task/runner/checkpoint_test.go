@@ -33,34 +33,30 @@ func (f *fakeBackend) saved() []task.CheckpointSave {
 func TestCheckpointSaysWhatItLeavesBehind(t *testing.T) {
 	t.Parallel()
 	texts := []string{"*.txt"}
-	rows := task.Unsaved{Kind: task.UnsavedResult, File: "rows.txt"}
 	for name, c := range map[string]struct {
 		script       string
-		results, key []string
+		key, reports []string
 		want         task.Unsaved
 	}{
-		"an unchanged input":        {script: "true", results: texts},
-		"a result":                  {script: "echo 1 > rows.txt", results: texts, want: rows},
-		"a saved result":            {script: "echo 1 > rows.txt; task result rows.txt", results: texts},
-		"changed after it is saved": {script: "echo 1 > rows.txt; task result rows.txt; echo 2 >> rows.txt", results: texts, want: rows},
-		"output lines":              {script: `echo a=1 > "$LANJOBS_OUTPUT"`, want: task.Unsaved{Kind: task.UnsavedOutput}},
-		"a part of a later result":  {script: "echo one > part", results: texts, want: task.Unsaved{Kind: task.UnsavedWork, File: "part"}},
-		"a file without results":    {script: "echo one > part"},
-		"an empty list":             {script: `echo a=1 | tee rows.txt > "$LANJOBS_OUTPUT"`, results: texts, key: []string{}},
-		"the key names it":          {script: `echo a=1 | tee rows.txt part > "$LANJOBS_OUTPUT"`, results: texts, key: []string{"rows.txt"}},
-		"the key has a typo":        {script: "echo one > state", results: texts, key: []string{"stat"}, want: task.Unsaved{Kind: task.UnsavedWork, File: "state"}},
-		"the key forgets it":        {script: "echo 1 > rows.txt", results: texts, key: []string{"model"}, want: rows},
+		"an unchanged input":       {script: "true"},
+		"a saved result":           {script: "echo 1 > rows.txt; task result rows.txt"},
+		"an empty list":            {script: `echo a=1 | tee rows.txt > "$LANJOBS_OUTPUT"`, key: []string{}},
+		"the key names it":         {script: `echo a=1 | tee rows.txt part > "$LANJOBS_OUTPUT"`, key: []string{"rows.txt"}},
+		"the key has a typo":       {script: "echo one > state", key: []string{"stat"}, want: task.Unsaved{Kind: task.UnsavedWork, File: "state"}},
+		"the key forgets a report": {script: "touch model log", key: []string{"model"}, reports: []string{"log"}, want: task.Unsaved{Kind: task.UnsavedResult, File: "log"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
-			x, e := b.run(saving(t, c.script+"; task save 1", c.results, c.key))
+			spec := saving(t, c.script+"; task save 1", texts, c.key)
+			spec.Stages[0].Reports = c.reports
+			x, e := b.run(spec)
 			saves := b.backend.saved()
 			if len(saves) != 1 || saves[0].Unsaved != c.want {
 				t.Fatalf("saved %+v; the task: %+v %q", saves, e.Outcome, b.log(x, ""))
 			}
-			if c.key == nil && (saves[0].Files != nil || saves[0].Output != nil) {
-				t.Errorf("without the key, more than the text was saved: %+v", saves[0])
+			if c.key == nil && saves[0].Files != nil {
+				t.Errorf("without the key, files were saved: %+v", saves[0])
 			}
 		})
 	}

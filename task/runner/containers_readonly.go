@@ -9,7 +9,7 @@ import (
 	"lanjobs/task/runner/container"
 )
 
-// This file has the node's part in making a container read-only (task.StageSpec.GuardsFiles).
+// This file has the node's part in making a container read-only.
 
 // readOnlyHint follows every failure in a read-only container. Programs report a refused write in too many ways to recognise it.
 // An attached command finds the hint by its flag.

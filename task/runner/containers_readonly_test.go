@@ -25,11 +25,10 @@ func newScans(t *testing.T, parent string) string {
 	return dir
 }
 
-// guarded returns a script in a container, as a new job has it.
+// guarded returns a script in a container.
 func guarded(workdir, text string, args ...string) *task.Spec {
 	s := inImage(script(text), args...)
 	s.Stages[0].Workdir = workdir
-	s.Stages[0].GuardsFiles = true
 	return s
 }
 
@@ -61,9 +60,7 @@ touch /tmp/part /dev/shm/part "$XDG_CACHE_HOME/new" "$XDG_CONFIG_HOME/new"; ls -
 func containerStaysWritable(t *testing.T, _ *podmantest.Podman) {
 	const text = "echo data >/dump.sql"
 	b, dir := newTestRunner(t), newScans(t, "/var/tmp")
-	stored := guarded(dir, text)
-	stored.Stages[0].GuardsFiles = false
-	specs := map[string]*task.Spec{"stored spec": stored, "private folder": guarded("", text), "read-only mount": guarded("", text, "-v", dir+":/in:ro")}
+	specs := map[string]*task.Spec{"image_args": guarded(dir, text, "--read-only=false"), "private folder": guarded("", text), "read-only mount": guarded("", text, "-v", dir+":/in:ro")}
 	if share := newScans(t, "/var/tmp"); syscall.Mount(share, share, "", syscall.MS_BIND, "") == nil {
 		defer func() { _ = syscall.Unmount(share, syscall.MNT_DETACH) }()
 		if err := syscall.Mount("", share, "", syscall.MS_REMOUNT|syscall.MS_BIND|syscall.MS_RDONLY, ""); err != nil {
@@ -94,16 +91,15 @@ func containerInstallsPackages(t *testing.T, _ *podmantest.Podman) {
 	}
 }
 
-// A stored spec keeps its writable container, so the original that it moves must survive.
+// The original that a task moves into a writable container must survive.
 func containerRescuesMovedFile(t *testing.T, _ *podmantest.Podman) {
 	const move = "mkdir ../done && mv a.txt ../done/"
 	b := newTestRunner(t)
 	nested := newScans(t, newScans(t, "/var/tmp")) // what is written directly into /var/tmp counts as scratch
-	stored := guarded(nested, move)
-	stored.Stages[0].GuardsFiles = false
+	writable := guarded(nested, move, "--read-only=false")
 	volume := guarded("", "cd /scans/in; "+move, "--read-only=false", "-v", newScans(t, "/var/tmp")+":/scans/in")
-	if _, e := b.run(stored); e.Outcome.ExitCode != 0 || !strings.HasPrefix(e.Dropped.Rescued, nested) || content(e.Dropped.Rescued) != "scan\n" {
-		t.Errorf("stored spec: got %#v and %+v, want a success with a copy in %s", e.Outcome, e.Dropped, nested)
+	if _, e := b.run(writable); e.Outcome.ExitCode != 0 || !strings.HasPrefix(e.Dropped.Rescued, nested) || content(e.Dropped.Rescued) != "scan\n" {
+		t.Errorf("workdir: got %#v and %+v, want a success with a copy in %s", e.Outcome, e.Dropped, nested)
 	}
 	if _, e := b.run(volume); e.Outcome.ExitCode != 0 || e.Dropped.Rescued == "" || e.Dropped.Unmounted != "" {
 		t.Errorf("volume: got %#v and %+v, want a success with a copy", e.Outcome, e.Dropped)

@@ -112,7 +112,7 @@ func containerSurroundings(t *testing.T, podman *podmantest.Podman) {
 	}
 	s := p.contained(`pwd; id -u; cat "$LANJOBS_CHECKPOINT" "$OUT/input"; echo "$BOTH $FLAG $OF_MACHINE $LANJOBS_GPU"; touch made "$HOME/cache"
 ls "$LANJOBS_DIR/.." "${LANJOBS_SOCKET%/*}/.." | cat; echo failed > /dev/stderr; echo name=value >> "$LANJOBS_OUTPUT"
-echo > "$OUT/done"; until [ -e "$OUT/gate" ]; do sleep 0.02; done`, "-e", "FLAG=flag")
+echo > "$OUT/done"; until [ -e "$OUT/gate" ]; do sleep 0.02; done`, "-e", "FLAG=flag", "--read-only=false")
 	st := &s.Stages[0]
 	st.Workdir, st.EnvFiles = workdir, []string{b.file("secrets.env", "SECRET=hunter2\n")}
 	st.Env = append(st.Env, task.KV{Name: "BOTH", Value: "${FROM_IMAGE}-${SECRET}"}, task.KV{Name: "CONTAINERS_CONF", Value: "/not/for/podman"})
@@ -183,7 +183,7 @@ func containerExits(t *testing.T, _ *podmantest.Podman) {
 
 func containerLeavesFiles(t *testing.T, _ *podmantest.Podman) {
 	p, b := newPlaceToMount(t), newTestRunner(t)
-	s := inImage(script("echo scratch >/tmp/part; echo archive >/backup.tar; exit 3"))
+	s := inImage(script("echo scratch >/tmp/part; echo archive >/backup.tar; exit 3"), "--read-only=false")
 	s.Stages[0].Workdir = p.out
 	_, e := b.run(s)
 	if e.Outcome.ExitCode != 3 || e.Dropped.Unmounted != "/backup.tar" {

@@ -93,7 +93,6 @@
 // environment that package preflight builds. `run` is written to a file and passed to the shell of the stage, by default a strict one
 // (strictshell.go). `command` is started without a shell: its arguments arrive byte for byte, after ${NAME} was replaced where NAME is a
 // variable of the task. Its resources are limited if the job states them and the machine supports it (package cgroup).
-// When the first process of the command ends,
-// the readers of its pipes may finish. Its other processes are killed, unless the stage has leave_running (leftovers.go). What exit code 0
-// proves after a stop is decided in stop.go.
+// When the first process of the command ends, its other programs get time to finish (leftwork.go). Then they are killed, unless the stage has
+// leave_running (leftovers.go). What exit code 0 proves after a stop is decided in stop.go.
 package runner

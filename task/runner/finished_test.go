@@ -3,7 +3,6 @@
 package runner
 
 import (
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -12,9 +11,6 @@ import (
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/system/systemtest/tier"
 )
-
-// withDefaultGrace gives a job the stop_grace of a file that names none.
-func withDefaultGrace(s *task.StageSpec) { s.Lease = task.DefaultLease(task.DefaultTTL) }
 
 func TestExitCodeZeroAfterAStop(t *testing.T) {
 	tier.Medium(t)
@@ -36,7 +32,6 @@ while True: time.sleep(0.01)'`
 	for _, c := range []struct {
 		name, script string
 		onStop       task.OnStop
-		hasOwnGrace  bool
 		end          task.End
 		afterStop    task.StopReason
 	}{
@@ -45,16 +40,11 @@ while True: time.sleep(0.01)'`
 		{name: "all ignore it", script: ignores, end: task.EndExited},
 		{name: "all ignore it, with rerun", script: ignores, onStop: task.OnStopRerun, end: task.EndExited},
 		{name: "only the shell ignores it", script: childCatches, end: task.EndDrained, afterStop: task.StopDrain},
-		{name: "a stop_grace, with fail", script: catches, hasOwnGrace: true, onStop: task.OnStopFail, end: task.EndDrained, afterStop: task.StopDrain},
-		{name: "trust", script: catches, onStop: task.OnStopTrust, hasOwnGrace: true, end: task.EndExited},
-		{name: "a stop_grace", script: catches, hasOwnGrace: true, end: task.EndExited, afterStop: task.StopDrain},
-		{name: "a stop_grace, with rerun", script: catches, hasOwnGrace: true, onStop: task.OnStopRerun, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "fail", script: catches, onStop: task.OnStopFail, end: task.EndDrained, afterStop: task.StopDrain},
+		{name: "trust", script: catches, onStop: task.OnStopTrust, end: task.EndExited},
 	} {
 		spec, out := withOut(b, `echo done=yes >> "$LANJOBS_OUTPUT"; `+c.script)
 		spec.Stages[0].OnStop = c.onStop
-		if !c.hasOwnGrace {
-			withDefaultGrace(&spec.Stages[0])
-		}
 		x := b.start(spec, far())
 		b.until("ready", func() bool { return content(out+"/ready") != "" })
 		b.r.Stop(x, task.StopDrain, task.Hour)
@@ -150,47 +140,18 @@ func TestNextAfterAStopFinishesNoItem(t *testing.T) {
 	}
 }
 
-func TestReadersOfPipesFinish(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	needPrograms(t, "bash")
-	const slowCopy = `sleep 0.2; cat > "$OUT/copy"`
-	bothWays(t, func(t *testing.T, change func(*Config)) {
-		b := newTestRunner(t, change)
-		for _, text := range []string{
-			`echo whole | tee >(` + slowCopy + `)`,
-			`echo whole > >(cat > "$OUT/copy")`,
-			`echo whole > >(cat | (` + slowCopy + `))`,
-			`exec > >(cat > "$OUT/part"; exec <&-; sleep 0.2; mv "$OUT/part" "$OUT/copy"); sleep 600 & echo whole`,
-			`exec > >(` + slowCopy + `); sleep 600 & tail -f /dev/null & echo whole`,
-			`echo whole > >(` + slowCopy + `); tail -f /dev/null | grep x &`,
-			`exec > >(` + slowCopy + `); echo whole; exit 3`,
-			`sleep 600 & echo whole > >(sleep 0.2; kill -0 $! && cat > "$OUT/copy")`, // a reader may need another program
-		} {
-			spec, out := withOut(b, text)
-			spec.Stages[0].Shell = "bash"
-			spec.Stages[0].Lease.StopGrace = task.Hour // a wait for any other program would outlast the test
-			x, e := b.run(spec)
-			if got := content(out + "/copy"); got != "whole\n" || e.Outcome.End != task.EndExited || e.Outcome.AfterStop != "" {
-				t.Errorf("%s: the copy has %q, %+v", text, got, e.Outcome)
-			}
-			b.nothingLeft(x)
-		}
-	})
-}
-
 func TestAKillIsNotTheEndOfABackgroundPipeline(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
 	b := newTestRunner(t)
 	const pipeline = `(echo half; sleep 600; :) | (cat > "$OUT/part"; mv "$OUT/part" "$OUT/final") & until [ -s "$OUT/part" ]; do sleep 0.01; done`
-	for _, text := range []string{pipeline, `exec 2> >(cat); ` + pipeline} {
+	for _, text := range []string{pipeline, `exec 2> >(cat); ` + pipeline, `exec 2> >(cat); ` + pipeline + `; exit 3`} {
 		spec, out := withOut(b, text)
 		spec.Stages[0].Shell = "bash"
-		spec.Stages[0].Lease.StopGrace = task.Hour
+		spec.Stages[0].Lease.StopGrace = 0
 		x, e := b.run(spec)
-		if exists(out+"/final") || e.Outcome.AfterStop != "" {
+		if exists(out+"/final") || e.Outcome.ExitCode == 0 {
 			t.Errorf("%s: half of the data became the final file: %+v", text, e.Outcome)
 		}
 		b.nothingLeft(x)
@@ -210,89 +171,5 @@ func TestTheCopiesOfZshFinish(t *testing.T) {
 		if lines := strings.Count(content(out+name), "\n"); lines != 20000 {
 			t.Errorf("%s has %d lines", name, lines)
 		}
-	}
-}
-
-func TestAnIdleServerOfAStoredStageCausesNoDoubt(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	if runtime.GOOS != "linux" {
-		t.Skip("elsewhere, every program with a pipe as its input counts as a reader")
-	}
-	needPrograms(t, "python3")
-	b := newTestRunner(t)
-	const filter = `import os, socket, sys
-server = socket.create_server(("127.0.0.1", 0))
-if os.fork() == 0:
-    server.accept()
-sys.stdin.read()`
-	spec, _ := withOut(b, `echo text | python3 -c '`+filter+`'`)
-	spec.Stages[0].Lease.StopGrace = 2 * task.Second
-	x, e := b.run(spec)
-	if o := e.Outcome; o.End != task.EndExited || o.ExitCode != 0 || o.AfterStop != "" {
-		t.Errorf("%+v", o)
-	}
-	if log := b.log(x, "stderr"); !strings.Contains(log, "left running: python") {
-		t.Errorf("the log has %q", log)
-	}
-	b.nothingLeft(x)
-}
-
-func TestAListeningReaderIsNotIdleWhileItsOutputGrows(t *testing.T) {
-	tier.Slow(t)
-	t.Parallel()
-	if runtime.GOOS != "linux" {
-		t.Skip("elsewhere, every program with a pipe as its input counts as a reader")
-	}
-	needPrograms(t, "python3", "bash")
-	const reader = `python3 -c 'import socket, sys, time
-server = socket.create_server(("127.0.0.1", 0))
-for line in sys.stdin.readlines():
-    time.sleep(2)
-    print(line, end="", flush=True)'`
-	b := newTestRunner(t)
-	spec, out := withOut(b, `seq 4 > >(`+reader+` > "$OUT/direct"); seq 4 > >(`+reader+` | cat > "$OUT/piped")`)
-	spec.Stages[0].Shell = "bash"
-	spec.Stages[0].Lease.StopGrace = 30 * task.Second
-	x, e := b.run(spec)
-	for _, name := range []string{"/direct", "/piped"} {
-		if got := content(out + name); got != "1\n2\n3\n4\n" || e.Outcome.AfterStop != "" {
-			t.Errorf("%s has %q: %+v\n%s", name, got, e.Outcome, b.log(x, "stderr"))
-		}
-	}
-}
-
-func TestAReaderThatDoesNotFinish(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	needPrograms(t, "bash")
-	b := newTestRunner(t)
-	endless := func(grace task.Millis) (*task.Spec, string) {
-		spec, out := withOut(b, `exec > >(echo > "$OUT/up"; cat; echo > "$OUT/read"; sleep 600; :); until [ -e "$OUT/up" ]; do sleep 0.01; done`)
-		spec.Stages[0].Shell = "bash"
-		spec.Stages[0].OnStop = task.OnStopRerun
-		spec.Stages[0].Lease.StopGrace = grace
-		return spec, out
-	}
-
-	spec, _ := endless(500)
-	x, e := b.run(spec)
-	if o := e.Outcome; o.End != task.EndExited || o.AfterStop != task.StopPipe {
-		t.Errorf("after stop_grace: %+v", o)
-	}
-	if log := b.log(x, "stderr"); !strings.Contains(log, "may be cut short") || !strings.Contains(log, "stopped: bash, sleep.") {
-		t.Errorf("the log has %q", log)
-	}
-	b.nothingLeft(x)
-
-	for reason, grace := range map[task.StopReason]task.Millis{task.StopDrain: task.Hour, task.StopShutdown: 0} {
-		spec, out := endless(task.Hour)
-		x := b.start(spec, far())
-		b.until("the command has ended", func() bool { return content(out+"/read") != "" })
-		b.r.Stop(x, reason, grace)
-		if o := b.exit(x).Outcome; o.End != reason.End() {
-			t.Errorf("%s: %+v", reason, o)
-		}
-		b.nothingLeft(x)
 	}
 }

@@ -110,7 +110,7 @@ type testRunner struct {
 func newTestRunner(tb testing.TB, change ...func(*Config)) *testRunner {
 	tb.Helper()
 	b := &testRunner{tb: tb, backend: &fakeBackend{}, ended: map[task.ExecutionID]Exit{}, news: make(chan struct{}, 1), fences: 1000}
-	b.cfg = Config{Dir: systemtest.SocketDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Log: testLog(tb)}
+	b.cfg = Config{Dir: systemtest.SocketDir(tb), Exe: self(tb), DisksReady: -1, NodeName: "nas", Backend: b.backend, Keeper: &keeper{}, Log: testLog(tb)}
 	for _, f := range change {
 		f(&b.cfg)
 	}

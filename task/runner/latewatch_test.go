@@ -10,7 +10,7 @@ import (
 func TestALateRefusalLeavesNoFileBehind(t *testing.T) {
 	t.Parallel()
 	b := newTestRunner(t)
-	x, _ := b.run(withStrictDefaults(script("true")))
+	x, _ := b.run(script("true"))
 	b.r.mu.Lock()
 	a := b.r.attempts[x]
 	b.r.mu.Unlock()

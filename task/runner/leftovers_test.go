@@ -176,14 +176,13 @@ func TestStoppedTaskWithLeaveRunningDoesNotSucceed(t *testing.T) {
 func TestExitNamesKilledProgramsButNoHelpers(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	needPrograms(t, "ps", "pgrep")
+	needPrograms(t, "setsid", "ps", "pgrep")
 	b := newTestRunner(t)
 	const started = `until [ -e "$OUT/up" ]; do sleep 0.01; done`
 	for text, isMissed := range map[string]bool{
-		`sh -c ': >"$OUT/up"; exec tail -f /dev/null' & ` + started:                              true,
-		`sleep 777 & until ps -o comm= -p $! | grep -q sleep; do sleep 0.01; done`:               false,
-		`(sleep 777; kill $$) & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`:         true,
-		`sh -c 'sleep 777; echo work' & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`: true,
+		setsid + `sh -c ': >"$OUT/up"; exec tail -f /dev/null' & ` + started:                              true,
+		`sleep 777 & until ps -o comm= -p $! | grep -q sleep; do sleep 0.01; done`:                        false,
+		setsid + `sh -c 'sleep 777; echo work' & until pgrep -P $! sleep >/dev/null; do sleep 0.01; done`: true,
 	} {
 		spec, _ := withOut(b, text)
 		x, e := b.run(spec)

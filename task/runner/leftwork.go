@@ -17,7 +17,14 @@ func (a *attempt) judgeLeftWork(exit *guard.Exit, o task.Outcome) task.Outcome {
 	if exit.Reason != "" {
 		return outcomeOf(exit)
 	}
-	return failedAfterAll(o, explainCutWork(runtime.GOOS, exit.CutWork)+". To keep a service running, set leave_running: true")
+	return failedAfterAll(o, explainCutWork(runtime.GOOS, exit.CutWork)+". To keep a service running, "+keepService(runtime.GOOS))
+}
+
+func keepService(goos string) string {
+	if goos == "windows" { // see refuseLeaveRunning
+		return "start it as a Windows service"
+	}
+	return "set leave_running: true"
 }
 
 // failedAfterAll turns a success into a permanent failure. why continues the sentence "exit 0, but".
@@ -30,9 +37,13 @@ func failedAfterAll(o task.Outcome, why string) task.Outcome {
 
 // explainCutWork says what to do about the programs of guard.Exit.CutWork. A plain wait would hang after exec > >(tee log).
 func explainCutWork(goos, programs string) string {
-	return fmt.Sprintf("it left programs that still ran after stop_grace, so lanjobs killed them: %s. "+
-		"If they do its work, start each with PROGRAM & pid=$!, and end the script with wait $pid. "+
-		"Stop a helper like this: %s. If the helper has children: %s", programs, stopHelper("HELPER"), stopHelperTree(goos, "HELPER"))
+	cause := "it left programs that still ran after stop_grace, so lanjobs killed them: " + programs
+	if goos == "windows" {
+		return cause + ". If they do its work, start each with Start-Process -Wait, or in cmd with start /wait. " +
+			"Stop a helper like this: $p = Start-Process HELPER -PassThru, and at the end $p | Stop-Process -ErrorAction Ignore"
+	}
+	return fmt.Sprintf("%s. If they do its work, start each with PROGRAM & pid=$!, and end the script with wait $pid. "+
+		"Stop a helper like this: %s. If the helper has children: %s", cause, stopHelper("HELPER"), stopHelperTree(goos, "HELPER"))
 }
 
 // stopHelper returns the lines of a script that start a program, and stop it at the end. Without || : the script would fail if the program

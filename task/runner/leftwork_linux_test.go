@@ -20,7 +20,6 @@ func TestBackgroundWorkInAContainer(t *testing.T) {
 		p := newPlaceToMount(t)
 		spec := p.contained(text)
 		stage := &spec.Stages[0]
-		stage.Strict = true
 		stage.OnStop = task.OnStopTrust
 		stage.Lease.StopGrace = grace
 		return p, b.start(spec, far())
@@ -34,6 +33,11 @@ func TestBackgroundWorkInAContainer(t *testing.T) {
 	_, x = start(0, `(sleep 600; :) &`)
 	if o := b.exit(x).Outcome; o.ExitCode != task.DataError || !strings.Contains(o.Message, "killed them") {
 		t.Errorf("work that does not finish: %+v", o)
+	}
+
+	p, x = start(task.Hour, `(sleep 600; :) & (`+afterScript+`echo cause > "$OUT/copy") & exit 3`)
+	if o := b.exit(x).Outcome; o.ExitCode != 3 || content(p.out+"/copy") != "cause\n" {
+		t.Errorf("a failure: %+v, copy %q", o, content(p.out+"/copy"))
 	}
 
 	p, x = start(task.Hour, `(`+afterScript+`sleep 0.5; echo > "$OUT/ready"; sleep 600; :) &`)

@@ -11,11 +11,10 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-// strictWithOut is withOut for a strict stage with a shell and a stop_grace.
-func strictWithOut(b *testRunner, shell string, grace task.Millis, text string) (*task.Spec, string) {
+// withGrace is withOut for a stage with a shell and a stop_grace.
+func withGrace(b *testRunner, shell string, grace task.Millis, text string) (*task.Spec, string) {
 	spec, out := withOut(b, text)
 	stage := &spec.Stages[0]
-	stage.Strict = true
 	stage.Shell = shell
 	stage.Lease.StopGrace = grace
 	return spec, out
@@ -46,9 +45,11 @@ func TestBackgroundWorkFinishes(t *testing.T) {
 			`sleep 600 & ` + work + ` &`,
 			`(` + afterScript + `echo whole) | cat > "$OUT/copy" &`,
 			`exec > >(cat > "$OUT/copy"); sleep 600 & echo whole`,
+			`echo whole | tee >(sleep 0.2; cat > "$OUT/copy")`,
+			`exec > >(cat > "$OUT/part"; exec <&-; sleep 0.2; mv "$OUT/part" "$OUT/copy"); sleep 600 & echo whole`,
 			`exec > >(cat > "$OUT/copy"); sleep 600 & (` + afterScript + `sleep 0.2; kill -0 $! && echo whole) &`, // work may need a helper
 		} {
-			spec, out := strictWithOut(b, "bash", task.Hour, text) // a wait for sleep would outlast the test
+			spec, out := withGrace(b, "bash", task.Hour, text) // a wait for sleep would outlast the test
 			x, e := b.run(spec)
 			if got := content(out + "/copy"); got != "whole\n" || !isPlainSuccess(e.Outcome) {
 				t.Errorf("%s: the copy has %q, %+v", text, got, e.Outcome)
@@ -67,7 +68,7 @@ func TestKilledWorkFailsItsTask(t *testing.T) {
 		testHelper + ` & :` + awaitHelper + `; exit 3`:      "tail",
 		`sh -c 'sleep 600; echo upload' & sleep 600 & true`: "sh",
 	} {
-		spec, _ := strictWithOut(b, "sh", 0, text)
+		spec, _ := withGrace(b, "sh", 0, text)
 		spec.Stages[0].Retry.ExitCodes = task.ExitCodes{{From: 3, To: 3, Means: task.ExitOK}}
 		x, e := b.run(spec)
 		o := e.Outcome
@@ -79,7 +80,7 @@ func TestKilledWorkFailsItsTask(t *testing.T) {
 	}
 }
 
-func TestOnlyAStrictSuccessWaitsForWork(t *testing.T) {
+func TestAServerDoesNotDelayAFailureOrAService(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	b := newTestRunner(t)
@@ -88,11 +89,10 @@ func TestOnlyAStrictSuccessWaitsForWork(t *testing.T) {
 		change func(*task.StageSpec)
 		code   int
 	}{
-		"a stored stage": {change: func(s *task.StageSpec) { s.Strict = false }},
-		"leave_running":  {change: func(s *task.StageSpec) { s.LeaveRunning = true }},
-		"a failure":      {end: "; exit 3", change: func(*task.StageSpec) {}, code: 3},
+		"leave_running": {change: func(s *task.StageSpec) { s.LeaveRunning = true }},
+		"a failure":     {end: "; exit 3", change: func(*task.StageSpec) {}, code: 3},
 	} {
-		spec, _ := strictWithOut(b, "sh", task.Hour, testHelper+` & :`+awaitHelper+c.end)
+		spec, _ := withGrace(b, "sh", task.Hour, testHelper+` & :`+awaitHelper+c.end)
 		c.change(&spec.Stages[0])
 		x, e := b.run(spec)
 		if o := e.Outcome; o.End != task.EndExited || o.ExitCode != c.code || o.Message != "" {
@@ -100,6 +100,25 @@ func TestOnlyAStrictSuccessWaitsForWork(t *testing.T) {
 		}
 		b.r.Forget(x)
 		b.until("its programs have ended", func() bool { return !exists(b.r.cfg.paths(x).Dir) })
+	}
+}
+
+func TestTheCauseOfAFailurePassesThroughAReader(t *testing.T) {
+	tier.Medium(t)
+	t.Parallel()
+	needPrograms(t, "bash")
+	const late = `exec > >(` + afterScript + `sleep 0.2; tee "$OUT/log") 2>&1; `
+	for name, text := range map[string]string{"alone": late, "beside sleep": late + `sleep 600 & `, "beside a server": late + testHelper + ` & `} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := newTestRunner(t)
+			spec, _ := withGrace(b, "bash", task.Hour, text+`echo cause >&2; exit 3`)
+			x, e := b.run(spec)
+			if o := e.Outcome; o.End != task.EndExited || o.ExitCode != 3 || o.Message != "" || o.Tail != "cause\n" {
+				t.Errorf("got %+v, want exit code 3 with the cause", o)
+			}
+			b.nothingLeft(x)
+		})
 	}
 }
 
@@ -121,7 +140,7 @@ func TestTheAdviceForAHelperGivesASuccess(t *testing.T) {
 			stopHelperTree(runtime.GOOS, wrapper) + awaitHelper,
 			stopHelperTree(runtime.GOOS, "true") + "; wait",
 		} {
-			spec, _ := strictWithOut(b, shell, task.Hour, text)
+			spec, _ := withGrace(b, shell, task.Hour, text)
 			x, e := b.run(spec)
 			if !isPlainSuccess(e.Outcome) {
 				t.Errorf("%s: %s: %+v", shell, text, e.Outcome)
@@ -141,7 +160,7 @@ func TestDaemonsAndAgentsAreNoWork(t *testing.T) {
 		`setsid ` + testHelper + ` & :` + awaitHelper,
 		`printf 'url=https://a.invalid\nusername=u\npassword=p\n' | git credential-cache --socket "$OUT/git/s" store`,
 	} {
-		spec, _ := strictWithOut(b, "sh", task.Hour, text)
+		spec, _ := withGrace(b, "sh", task.Hour, text)
 		x, e := b.run(spec)
 		if !isPlainSuccess(e.Outcome) {
 			t.Errorf("%s: %+v", text, e.Outcome)
@@ -167,7 +186,7 @@ func TestAStopThatCutsWorkInterruptsItsTask(t *testing.T) {
 		"work ignores the signal":   {`(trap '' TERM; exec ` + testHelper + `) & :` + awaitHelper + `; ` + catches, task.EndDrained},
 		"a helper obeys the signal": {testHelper + ` & :` + awaitHelper + `; ` + catches, task.EndExited},
 	} {
-		spec, out := strictWithOut(b, "sh", task.Hour, c.text)
+		spec, out := withGrace(b, "sh", task.Hour, c.text)
 		spec.Stages[0].OnStop = task.OnStopTrust
 		x := b.start(spec, far())
 		b.until("ready", func() bool { return exists(out + "/ready") })
@@ -183,7 +202,7 @@ func TestARestartedNodeKnowsOfKilledWork(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	b := newTestRunner(t)
-	spec, out := strictWithOut(b, "sh", 0, testHelper+` & until [ -e "$OUT/go" ]; do sleep 0.01; done`)
+	spec, out := withGrace(b, "sh", 0, testHelper+` & until [ -e "$OUT/go" ]; do sleep 0.01; done`)
 	x := b.start(spec, far())
 	b.until("it runs", func() bool { return exists(out + "/up") })
 	if err := b.r.Close(); err != nil {
@@ -199,14 +218,11 @@ func TestARestartedNodeKnowsOfKilledWork(t *testing.T) {
 func TestASetupThatLeavesWorkFails(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
-	for isStrict, want := range map[bool]task.End{true: task.EndSetupFailed, false: task.EndExited} {
-		b := newSetupRunner(t)
-		_, e := b.run(b.job(`(sleep 600; :) &`, "true", func(s *task.StageSpec) {
-			s.Strict = isStrict
-			s.Lease.StopGrace = 0
-		}))
-		if o := e.Outcome; o.End != want || isStrict != strings.Contains(o.Message, "end the script with wait") {
-			t.Errorf("strict: %v: %+v", isStrict, o)
+	b := newSetupRunner(t)
+	for script, want := range map[string]string{`(sleep 600; :) &`: "end the script with wait", `(sleep 600; :) & exit 3`: "exit 3"} {
+		_, e := b.run(b.job(script, "true", func(s *task.StageSpec) { s.Lease.StopGrace = 0 }))
+		if o := e.Outcome; o.End != task.EndSetupFailed || !strings.Contains(o.Message, want) {
+			t.Errorf("%s: got %+v, want a failed setup with %q", script, o, want)
 		}
 	}
 }

@@ -152,16 +152,3 @@ func TestASharedAgentThatStartsSlowlyIsSpared(t *testing.T) {
 		b.until("the agent has ended", func() bool { return !isAlive(pid) })
 	})
 }
-
-func TestAServerThatHasReadItsInputCostsNoWait(t *testing.T) {
-	tier.Medium(t)
-	t.Parallel()
-	b := newTestRunner(t)
-	server := sleepNamed(t, "server")
-	spec, _ := withOut(b, `echo secret | sh -c 'read -r word; exec "$0" 600' '`+server+`' &
-until grep -q '(server) S' /proc/$!/stat; do sleep 0.01; done`)
-	spec.Stages[0].Lease.StopGrace = task.Hour
-	if _, e := b.run(spec); e.Killed != "server" || e.Outcome.AfterStop != "" {
-		t.Errorf("%+v", e)
-	}
-}

@@ -51,7 +51,7 @@ type outputWatch struct {
 	values   map[string]string     // of the current item; nil until the task sets an output
 	replaced string                // see task.Dropped.Output
 	refused  map[string]outputLoss // by name, the outputs whose last call has failed
-	file     string                // has the storedWatch; "" unless the stage is strict
+	file     string                // has the storedWatch; "" once the task has ended
 	isStored bool                  // the file exists
 }
 
@@ -69,9 +69,6 @@ const (
 
 // watchOutputs names the file of the attempt's watch, and reads it if the node has restarted since the task started.
 func (a *attempt) watchOutputs(file string, resumed bool) {
-	if !a.record.Strict {
-		return
-	}
 	o := &a.outputs
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -111,13 +108,13 @@ func (o *outputWatch) stopStoring() {
 	o.file = ""
 }
 
-// lostOutput reports whether a task of a strict stage has lost an output so far.
+// lostOutput reports whether a task has lost an output so far.
 func (a *attempt) lostOutput() (_ outputLoss, isLost bool) {
 	o := &a.outputs
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
-	case !a.record.Strict:
+	case a.record.isLenient():
 	case len(o.refused) > 0:
 		return o.refused[slices.Min(slices.Collect(maps.Keys(o.refused)))], true
 	case o.replaced != "":
@@ -176,16 +173,6 @@ func (o *outputWatch) nextItem() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	clear(o.values)
-}
-
-// lines returns the lines of the current values.
-func (o *outputWatch) lines() (lines []string, hasOutputs bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	for _, value := range o.values {
-		lines = append(lines, strings.Split(value, "\n")...)
-	}
-	return lines, o.values != nil
 }
 
 func (o *outputWatch) firstReplaced() string {

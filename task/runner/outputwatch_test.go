@@ -12,38 +12,36 @@ import (
 )
 
 // feedingClips returns a job whose second stage makes its shards from the output clip.
-func feedingClips(t *testing.T, text string, isStrict bool) *task.Spec {
+func feedingClips(t *testing.T, text string) *task.Spec {
 	spec := saving(t, text, nil, nil)
 	spec.Stages[0].Shell = "sh"
-	spec.Stages[0].Strict = isStrict
 	spec.Stages = append(spec.Stages, task.StageSpec{Name: "encode", ShardsFrom: spec.Stages[0].Name + ".clip"})
 	return spec
 }
 
 const setTooLong = `task output n "$(seq 20000)" || :; `
 
-func TestALostOutputFailsAStrictTask(t *testing.T) {
+func TestALostOutputFailsItsTask(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	b := newTestRunner(t)
 	for text, want := range map[string]string{
-		setTooLong:                                      `"n" was refused`,
-		setTooLong + `task output other 1`:              `"n" was refused`,
-		`task output n 1; ` + setTooLong:                `"n" was refused`,
-		`task output 'a b' 1 || :`:                      `"a b" was refused`,
-		setTooLong + `task output n short`:              "",
-		setTooLong + `echo n=1 > "$LANJOBS_OUTPUT"`:     "",
-		`for c in 1 2; do task output clip $c; done`:    "clip more than once",
-		`printf 'clip=a\nclip=b\n' > "$LANJOBS_OUTPUT"`: "clip more than once",
+		setTooLong:                                                                          `"n" was refused`,
+		setTooLong + `task output other 1`:                                                  `"n" was refused`,
+		`task output n 1; ` + setTooLong:                                                    `"n" was refused`,
+		`task output 'a b' 1 || :`:                                                          `"a b" was refused`,
+		setTooLong + `task output n short`:                                                  "",
+		setTooLong + `echo n=1 > "$LANJOBS_OUTPUT"`:                                         "",
+		`for c in 1 2; do task output clip $c; done`:                                        "clip more than once",
+		`printf 'clip=a\nclip=b\n' > "$LANJOBS_OUTPUT"`:                                     "clip more than once",
+		`task output clip a; echo clip=b > "$LANJOBS_OUTPUT"`:                               "clip more than once",
+		`task output clip ""; task output clip a; task output clip a`:                       "",
 		`task output clip 1; task output clip "$(seq 2)"; task output n 1; task output n 2`: "",
 	} {
-		_, e := b.run(feedingClips(t, text, true))
+		_, e := b.run(feedingClips(t, text))
 		o := e.Outcome
 		if hasFailed := o.ExitCode == task.DataError; hasFailed != (want != "") || !strings.Contains(o.Message, want) {
 			t.Errorf("%s: %+v, want %q", text, o, want)
-		}
-		if _, e := b.run(feedingClips(t, text, false)); !isPlainSuccess(e.Outcome) {
-			t.Errorf("%s, in a stored stage: %+v", text, e.Outcome)
 		}
 	}
 }
@@ -61,12 +59,21 @@ func TestARefusedOutputFailsItsItem(t *testing.T) {
 	t.Parallel()
 	b := newTestRunner(t)
 	x := b.startBatch(func(s *task.StageSpec) {
-		s.Strict = true
 		s.Run = eachItem(`lanjobs ` + setTooLong + `:`)
 	})
 	o := b.exit(x).Outcome
 	if o.ExitCode != task.DataError || !strings.Contains(o.Message, "was refused") || len(b.backend.steps) != 1 {
 		t.Errorf("%+v, steps %q", o, b.backend.steps)
+	}
+}
+
+func TestEachItemOfABatchHasItsOwnOutputs(t *testing.T) {
+	a := &attempt{record: &record{ListOutputs: []string{"clip"}}}
+	a.noteOutput(task.KV{Name: "clip", Value: "a"})
+	a.outputs.nextItem()
+	a.noteOutput(task.KV{Name: "clip", Value: "b"})
+	if name := a.outputs.firstReplaced(); name != "" {
+		t.Errorf("%s counts as replaced", name)
 	}
 }
 
@@ -90,7 +97,7 @@ func TestARestartedNodeKnowsOfLostOutputs(t *testing.T) {
 		{"task output clip a; ", "task output clip b", task.DataError},
 	} {
 		dir := t.TempDir()
-		spec := feedingClips(t, c.before+`: > "$OUT/up"; until [ -e "$OUT/go" ]; do sleep 0.01; done; `+c.after, true)
+		spec := feedingClips(t, c.before+`: > "$OUT/up"; until [ -e "$OUT/go" ]; do sleep 0.01; done; `+c.after)
 		spec.Stages[0].Env = []task.KV{{Name: "OUT", Value: dir}}
 		x := b.start(spec, far())
 		b.until("it runs", func() bool { return exists(dir + "/up") })

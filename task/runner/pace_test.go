@@ -72,13 +72,14 @@ func TestPausedTaskIsStoppedInTime(t *testing.T) {
 	}
 }
 
-// A filter such as tee may still wait to print when the command ends. It is killed, so the log must not count as complete.
+// A daemon may still wait to print when the command ends. It is killed, so the log must not count as complete.
 func TestLogIsNotCompleteIfAPausedProgramIsKilled(t *testing.T) {
 	tier.Medium(t)
+	needPrograms(t, "setsid")
 	b := newTestRunner(t)
 	gate := filepath.Join(t.TempDir(), "gate")
 	mkfifo(t, gate)
-	x := b.start(script("yes & read line < "+gate).WithReader(), far())
+	x := b.start(script(setsid+"yes & read line < "+gate).WithReader(), far())
 	b.untilLogIsFull(x)
 	b.until("the task sleeps on its full pipe", func() bool {
 		before := b.logBytes(x)

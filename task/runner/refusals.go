@@ -15,7 +15,7 @@ import (
 // refusesLeftFiles reports whether a checkpoint is refused if it would leave files behind. With checkpoint_every that would gain nothing,
 // because the next automatic save leaves them behind too. With checkpoint_files: [], the script has said that it makes its files again.
 func (r *record) refusesLeftFiles() bool {
-	return r.Strict && r.CheckpointEvery == 0 && (r.NamesNoFiles || r.savesCheckpointFiles())
+	return !r.isLenient() && r.CheckpointEvery == 0 && (r.NamesNoFiles || r.savesCheckpointFiles())
 }
 
 func (r *record) savesCheckpointFiles() bool {
@@ -74,11 +74,11 @@ var errLostStep = task.NewProblem(task.ErrInvalid, "the earlier checkpoint stays
 
 // refuseLostStep protects a task that does not check how its steps end, and would save one that the stop signal has killed as done.
 func (c *checkpointer) refuseLostStep(ctx context.Context) error {
-	isTrusted := c.record.Strict && c.record.OnStop == task.OnStopTrust
+	isTrusted := c.record.OnStop == task.OnStopTrust && !c.record.isLenient()
 	if isTrusted || !exists(c.paths.Stop) || !c.hasLostStep() {
 		return nil
 	}
-	if c.record.Strict && ctx.Err() == nil { // otherwise the signal has killed the caller itself
+	if ctx.Err() == nil { // otherwise the signal has killed the caller itself
 		c.refusal.Store(&task.Warning{Kind: warning.StepLost})
 	}
 	return errLostStep

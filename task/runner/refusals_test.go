@@ -12,12 +12,6 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-func withStrictDefaults(spec *task.Spec) *task.Spec {
-	spec.Stages[0].Strict = true
-	spec.Stages[0].Shell = "sh"
-	return spec
-}
-
 func TestCheckpointThatLeavesFilesBehindIsRefused(t *testing.T) {
 	t.Parallel()
 	texts := []string{"*.txt"}
@@ -51,7 +45,7 @@ func TestCheckpointThatLeavesFilesBehindIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newTestRunner(t, func(c *Config) { c.Carrier = &carrier{} })
-			spec := withStrictDefaults(saving(t, c.script+"; task save 1", c.results, c.key))
+			spec := saving(t, c.script+"; task save 1", c.results, c.key)
 			spec.Files = append(spec.Files, task.File{Name: ".env", Data: []byte("without a date")})
 			x, e := b.run(spec)
 			said, saves := b.log(x, "stderr"), b.backend.saved()
@@ -72,7 +66,7 @@ func TestCheckpointThatLeavesFilesBehindIsRefused(t *testing.T) {
 func TestStageWithAWorkdirSavesItsPosition(t *testing.T) {
 	t.Parallel()
 	b := newTestRunner(t)
-	spec := withStrictDefaults(saving(t, `echo 1 | tee rows > "$LANJOBS_DIR/scratch"; task save 1`, nil, nil))
+	spec := saving(t, `echo 1 | tee rows > "$LANJOBS_DIR/scratch"; task save 1`, nil, nil)
 	spec.Files = nil
 	spec.Stages[0].Workdir = t.TempDir()
 	if x, _ := b.run(spec); len(b.backend.saved()) != 1 {
@@ -80,10 +74,10 @@ func TestStageWithAWorkdirSavesItsPosition(t *testing.T) {
 	}
 }
 
-func TestStrictStageAlwaysSavesItsOutputLines(t *testing.T) {
+func TestEachCheckpointHasTheOutputLines(t *testing.T) {
 	t.Parallel()
 	b := newTestRunner(t)
-	b.run(withStrictDefaults(saving(t, `echo a=1 >> "$LANJOBS_OUTPUT"; task save 1`, nil, nil)))
+	b.run(saving(t, `echo a=1 >> "$LANJOBS_OUTPUT"; task save 1`, nil, nil))
 	if saves := b.backend.saved(); len(saves) != 1 || string(saves[0].Output) != "a=1\n" || saves[0].Unsaved != (task.Unsaved{}) {
 		t.Errorf("saved %+v, want the line a=1 and nothing unsaved", saves)
 	}
@@ -96,7 +90,7 @@ func TestIgnoredRefusalBecomesAWarning(t *testing.T) {
 		"touch log; task save 1 || true":                      {{Kind: warning.FileLeftBehind, Name: "log"}},
 		"touch log; task save 1 || true; rm log; task save 1": nil,
 	} {
-		if _, e := b.run(withStrictDefaults(saving(t, text, nil, nil))); !slices.Equal(e.Warnings, want) || e.Outcome.ExitCode != 0 {
+		if _, e := b.run(saving(t, text, nil, nil)); !slices.Equal(e.Warnings, want) || e.Outcome.ExitCode != 0 {
 			t.Errorf("%s: got %v and %+v, want %v and a success", text, e.Warnings, e.Outcome, want)
 		}
 	}
@@ -118,7 +112,9 @@ type stopCase struct {
 func (c stopCase) check(t *testing.T, p *place, spec *task.Spec, program string) {
 	t.Helper()
 	b := newTestRunner(t)
-	st := &withStrictDefaults(spec).Stages[0]
+	st := &spec.Stages[0]
+	st.Strict = true // for the shell auto
+	st.Shell = "sh"
 	st.Env = append(st.Env, task.KV{Name: "TASK", Value: program})
 	st.Lease.StopGrace = task.Hour
 	if c.change != nil {
@@ -144,7 +140,6 @@ func TestShellCannotSaveAKilledStep(t *testing.T) {
 		"a trap that goes on":    {script: goesOn, isRefused: true},
 		"a trap that saves":      {script: `trap '"$TASK" task save 1; exit' TERM; ` + killedStep, isRefused: true},
 		"a script of the script": {script: "cat > \"$OUT/inner\" <<'END'\n" + goesOn + "\nEND\n" + `trap : TERM; sh "$OUT/inner"; exit`, isRefused: true},
-		"a stored stage":         {script: goesOn, change: func(s *task.StageSpec) { s.Strict = false }},
 		"on_stop: trust":         {script: goesOn, change: func(s *task.StageSpec) { s.OnStop = task.OnStopTrust }},
 		"all ignore the signal":  {script: `trap '' TERM; ` + awaitsStop + `"$TASK" task save 1`},
 		"a step saves in its handler": {script: `trap : TERM; ` +
@@ -170,7 +165,7 @@ func TestLongerGraceImpliesNoTrust(t *testing.T) {
 	t.Parallel()
 	for onStop, want := range map[task.OnStop]task.End{"": task.EndDrained, task.OnStopTrust: task.EndExited} {
 		p, b := newPlace(t), newTestRunner(t)
-		spec := withStrictDefaults(p.spec(`trap 'exit 0' TERM; ` + killedStep))
+		spec := p.spec(`trap 'exit 0' TERM; ` + killedStep)
 		spec.Stages[0].Lease.StopGrace = task.Hour
 		spec.Stages[0].OnStop = onStop
 		x := b.start(spec, far())

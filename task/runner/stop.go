@@ -47,7 +47,7 @@ func (r *record) judgeZeroAfterStop(e *guard.Exit, o task.Outcome) task.Outcome 
 	if !isProven {
 		o.AfterStop = e.Reason
 	}
-	if isProven || r.OnStop == task.OnStopAssume {
+	if isProven || r.assumesFinished() {
 		o.End = task.EndExited
 		o.Message = "finished after it was told to stop: " + string(e.Reason)
 	}
@@ -60,8 +60,7 @@ func provesNoStart(e *guard.Exit) bool {
 	return !e.Began && !e.GuardDied && e.Signal == 0
 }
 
-// isItemCut reports whether a stop may have cut the current item of a batch short. A stop_grace does not excuse that, because the ledger
-// keeps no doubt about single items.
+// isItemCut reports whether a stop may have cut the current item of a batch short.
 func (r *Runner) isItemCut(a *attempt, position int64) bool {
 	if a.record.OnStop == task.OnStopTrust {
 		return false
@@ -76,5 +75,5 @@ func (r *Runner) isItemCut(a *attempt, position int64) bool {
 	if answered {
 		return answer.Told
 	}
-	return exists(a.record.paths(r.cfg).Stop) // the guard is of an earlier release, or the task has ended
+	return exists(a.record.paths(r.cfg).Stop) // the guard hangs, or the task has ended
 }

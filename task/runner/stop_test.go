@@ -94,7 +94,7 @@ func TestAttemptEndsWithItsMainProcess(t *testing.T) {
 		}{
 			{`sleep 300 & echo done; exit 0`, 0},
 			{`sleep 300 & echo done; exit 3`, 3},
-			{`(while :; do echo child; sleep 0.05; done) & echo done; exit 0`, 0},
+			{`(while :; do echo child; sleep 0.05; done) & echo done; exit 0`, task.DataError},
 			{setsid + `sleep 300 & echo done; exit 0`, 0},
 			{`(trap '' TERM HUP; sleep 300) & echo done`, 0},
 		} {

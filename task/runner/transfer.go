@@ -34,7 +34,7 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 	w.Optional = resultPatterns(s.Stage.OptionalResults, s)
 	w.OneOf = resultLists(s)
 	w.Folders = expandFor(s, s.Stage.Results, workspace.FolderPatterns)
-	w.WholeFolders = s.Stage.GuardsFiles
+	w.WholeFolders = true
 	w.NewResults = newResults(s, stage.ItemsTravel())
 	w.Reports = resultPatterns(s.Stage.Reports, s)
 	w.CheckpointFiles = resultPatterns(s.Stage.CheckpointFiles, s)
@@ -53,9 +53,6 @@ func (pr *preparer) fetch(ctx context.Context, rec *record, u *users.User, s *pr
 
 // newResults returns which results a task must write itself. itemsTravel is task.StageSpec.ItemsTravel, which the request does not tell.
 func newResults(s *preflight.Request, itemsTravel bool) workspace.NewResults {
-	if !s.Stage.GuardsFiles {
-		return workspace.NewResults{}
-	}
 	named := slices.DeleteFunc(slices.Clone(s.Stage.Results), func(pattern string) bool { return !glob.IsNamedAfterItem(pattern) })
 	exempt := append([]string{glob.ItemPattern}, s.Stage.LiteralFiles...)
 	if itemsTravel {

@@ -49,7 +49,7 @@ func TestOnlyFilesOfTheTaskBecomeResults(t *testing.T) {
 		c.RunAs, c.Carrier = "nobody", &carrier{fetch: func(_ context.Context, w *workspace.Workspace) error { return os.Link(secret, w.Dir+"/roots") }}
 	})
 	secret = b.file("secret", "key")
-	for text, want := range map[string]string{"touch out": "", "ln -s " + secret + " out": "escapes", "mv roots out": "another user", "mkfifo out": "matches no file"} {
+	for text, want := range map[string]string{"touch out": "", "ln -s " + secret + " out": "leads out", "mv roots out": "another user", "mkfifo out": "matches no file"} {
 		if _, e := b.run(leaving("o*", text)); (e.Outcome.End == task.EndExited) != (want == "") || !strings.Contains(e.Outcome.Message, want) {
 			t.Errorf("%s: %+v", text, e.Outcome)
 		}

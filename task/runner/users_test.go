@@ -54,7 +54,7 @@ func TestAttemptsRunAsAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	look := `id -un; id -gn; echo $HOME $USER $LOGNAME $SHELL $TMPDIR; stat -c %U . "$LANJOBS_DIR" "$LANJOBS_SOCKET" "$LANJOBS_OUTPUT" given; sh given
-touch mine && echo may write; cat ` + secret + ` || echo no secret; ls ` + b.cfg.Dir + ` || echo no list; echo x > ../spoiled || echo no neighbour
+touch mine && rm mine && echo may write; cat ` + secret + ` || echo no secret; ls ` + b.cfg.Dir + ` || echo no list; echo x > ../spoiled || echo no neighbour
 rm "$LANJOBS_OUTPUT" || echo output stays; echo n=42 > "$LANJOBS_OUTPUT"
 api() { curl -fsS --unix-socket "$LANJOBS_SOCKET" "http://task/v1/$@"; }
 printf saved | api checkpoint -T - >/dev/null && cat "$LANJOBS_CHECKPOINT"`

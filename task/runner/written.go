@@ -25,7 +25,7 @@ func (a *attempt) mayHaveWritten() bool {
 // may then be there under another name.
 func (a *attempt) hasMissedResults(o task.Outcome) bool {
 	isPrivate := a.record.Info.Workdir == a.record.Info.Dir
-	return a.record.Strict && isPrivate && a.hasResults() && o.End == task.EndBadResults
+	return isPrivate && a.hasResults() && o.End == task.EndBadResults
 }
 
 // keepWritten keeps the files of an ended attempt. It returns a warning if some are missing.

@@ -25,7 +25,6 @@ func (k *keeper) KeepWritten(_ context.Context, _ *workspace.Workspace, files []
 
 func writing(t *testing.T, script string) *task.Spec {
 	spec := saving(t, script, nil, nil)
-	spec.Stages[0].Strict = true
 	spec.Stages[0].KeepsWritten = true
 	return spec
 }
@@ -87,7 +86,6 @@ func TestATaskThatMisnamesItsResultKeepsWhatItWrote(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{"touch log modell.npy": "modell.npy", "touch log model.npy scratch": "", "touch scratch; false": ""} {
 		spec := saving(t, script, []string{"model.npy", "log"}, nil)
-		spec.Stages[0].Strict = true
 		k := &keeper{}
 		b := newTestRunner(t, func(c *Config) { c.Carrier, c.Keeper = &carrier{}, k })
 		if _, e := b.run(spec); strings.Join(k.names, " ") != want {

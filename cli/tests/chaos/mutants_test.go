@@ -26,7 +26,7 @@ func TestChaosFindsMutants(t *testing.T) {
 		{"a cleanup starts beside the work", "fsm", "stageEdit.mustWait", "return e.j.hasUnfinishedNeed(e.i)", []chaostest.Check{chaostest.NeedsFirst}},
 		{"a retry does not prepare", "fsm", "addPreparations", "return false", []chaostest.Check{chaostest.WorkPrepared}},
 		// The guard sends no SIGTERM to a task that would not notice it, so this mutant sends its own.
-		{"exit code 0 counts after a stop", "task/runner/guard", "guard.noteNotice", "a.child.terminate(); return", []chaostest.Check{chaostest.RightFiles}},
+		{"exit code 0 counts after a stop", "task/runner/guard", "guard.noteNotice", "a.terminate(); return", []chaostest.Check{chaostest.RightFiles}},
 		{"a blocked machine may vote", "node/raft/voters", "seat.shutOut", "return false", []chaostest.Check{chaostest.NoBlockedVote}},
 		// After a blackout, entries are missing, or the voters notice that their logs are damaged.
 		{"the log is not synced", "node/raft/raftstore", "openBolt",

@@ -28,6 +28,7 @@ var droppedFields = []string{
 	"Borrowed", // a batch's second record of BorrowedFiles, which only releases before 0.8.0 needed
 	// What a container had guessed about lost originals. A task that is taken over from 0.13.0 still reports Unmounted and Rescued.
 	"Overwritten", "MayBeLost",
+	"Facts", "AbsoluteLinks", // of a task's workspace; only 0.13.0 read them
 }
 
 // Without a tag, JSON uses the name of the Go field. Other versions read such JSON: for example, an upgraded node reads the records of the

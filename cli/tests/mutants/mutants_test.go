@@ -14,7 +14,7 @@ var mutants = []struct{ law, dir, function, statements string }{
 	{"no task outlives its lease", "task/runner/guard", "attempt.due", "return 0, \"\""},
 	{"a task's end harms no other", "task/runner/guard", "rivals.mayOwn", "return \"\""},
 	{"a task's end harms no other", "task/runner/process", "IsSharedAgent", "return false"},
-	{"a task's end harms no other", "task/runner/process", "pipeUseOf", "return pipeUse{}"},
+	{"a task's end harms no other", "task/runner/process", "WorkGrace", "return 0"},
 	{"succeeded means finished", "task/runner/process", "MayNoticeTerm", "return false"},
 	{"succeeded means finished", "task/runner", "Runner.isItemCut", "return false"},
 	{"succeeded means finished", "fsm", "shardEdit.causesOwnStop", "return false"},

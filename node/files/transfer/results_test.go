@@ -108,7 +108,7 @@ func TestResultKeepsItsModeAndDateWhenSavedAgain(t *testing.T) {
 		var got []task.File
 		l.recorded = func(q *transport.ResultsRequest) { got = q.Files }
 		for try := range 2 {
-			w := &workspace.Workspace{Dir: dir, Results: []string{"*", ".*"}, Optional: []string{".*"}, Facts: true}
+			w := &workspace.Workspace{Dir: dir, Results: []string{"*", ".*"}, Optional: []string{".*"}}
 			if check(t, w.SaveAll(t.Context(), l.machines["a"].Attempts)); len(got) != 1 || os.FileMode(got[0].Mode) != before.Mode() || !got[0].Date().Equal(date) {
 				t.Errorf("try %d: %+v", try, got)
 			}
@@ -136,7 +136,7 @@ func TestFailedTaskMayLeaveNoFile(t *testing.T) {
 	onLAN(t, "ab", func(t *testing.T, l *lan) {
 		var got *transport.ResultsRequest
 		l.recorded = func(q *transport.ResultsRequest) { got = q }
-		w := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"*"}, Facts: true}
+		w := &workspace.Workspace{Dir: t.TempDir(), Results: []string{"*"}}
 		if check(t, w.SaveFailed(t.Context(), l.machines["a"].Attempts)); got == nil || !got.Failed || len(got.Files) > 0 {
 			t.Errorf("%+v", got)
 		}

@@ -60,7 +60,7 @@ func (e *Explainer) doubt(j *fsm.Job, stage int, who string) string {
 	if count > 1 {
 		text += fmt.Sprintf(", like that of %d more", count-1)
 	}
-	return text + ". " + sh.AfterStop().Remedy()
+	return text
 }
 
 // maxDoubtedItem cuts an item that is a long row or line.

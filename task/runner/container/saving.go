@@ -21,7 +21,7 @@ func (r *Ref) Writing(clock task.Clock) (w process.Writing) {
 
 // HasLostStep asks init for the results of process.Stop.HasLostStep and ShellHasLostStep.
 func (r *Ref) HasLostStep(clock task.Clock) (ofProgram, ofShell bool) {
-	_ = r.ask(opSteps, clock, &ofProgram, &ofShell) // the init of an earlier release gives at most the first answer
+	_ = r.ask(opSteps, clock, &ofProgram, &ofShell) // without an answer, no step counts as lost
 	return ofProgram, ofShell
 }
 

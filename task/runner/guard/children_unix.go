@@ -59,7 +59,7 @@ type child struct {
 	pipes [2]int // for firstOutput
 }
 
-func (c child) terminate() { process.SignalGroup(c.pid, syscall.SIGTERM) }
+func (a *attempt) terminate() { process.SignalGroup(a.pid, syscall.SIGTERM) }
 
 // mayNoticeTerm reports whether SIGTERM can affect the work of an attempt.
 func (g *guard) mayNoticeTerm(a *attempt, isWrapped bool) bool {

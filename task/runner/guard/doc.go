@@ -20,10 +20,10 @@
 // (package process). An orphan with none of these may belong to any attempt that ran when it began. It is killed when the last of them ends,
 // and named in no log (search_unix.go).
 //
-// Some processes do not end with the command. After a success with Launch.Strict, all programs of its session get its stop_grace, except
-// for helpers such as sleep. Exit.CutWork names those that need longer, or that a stop has reached meanwhile. After any other end, only the
-// readers of its pipes get that time (leftovers_unix.go). After a stop, so do the programs that handle SIGTERM (grace_unix.go). Windows has
-// no session that would tell work from a daemon, so all processes end with the command there.
+// Some processes do not end with the command. After a success, all programs of its session get its stop_grace, except for helpers such as
+// sleep. Exit.CutWork names those that need longer, or that a stop has reached meanwhile. After a failure they get at most five seconds, in
+// which a reader of its output can pass on the cause (leftwork.go). After a stop, the programs that handle SIGTERM get the stop_grace, except
+// on Windows (grace_unix.go). There the job object takes the place of the session, and only a list tells daemons from work.
 // Shared agents such as gpg-agent may be serving other tasks, also of other guards, so the node kills them once it runs no task.
 //
 // # Survivors

@@ -42,8 +42,6 @@ func (a *attempt) mayLeaveRunning() bool { return a.launch.LeaveRunning && a.has
 func (a *attempt) leftoverNote() string {
 	switch {
 	case a.leftovers == nil:
-	case a.cutPipe:
-		return a.pipeNote
 	case a.hasWaited:
 		return fmt.Sprintf("[lanjobs: these programs keep running: %s. What they print from now on is discarded%s]\n", a.leftovers, a.launch.LeaveCaveat)
 	case a.status.Code == 0 && a.status.Signal == 0:

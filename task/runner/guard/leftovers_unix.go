@@ -8,28 +8,8 @@ import (
 	"os/exec"
 	"slices"
 	"syscall"
-	"time"
 
 	"lanjobs/task/runner/process"
-	"lanjobs/task/system/async"
-)
-
-// mayHaveReaders reports whether programs of an ended command may still be working on what it has written. In a container, init waits for them.
-func (a *attempt) mayHaveReaders() bool {
-	isStopped := a.stop.killing || a.stop.noticed
-	isLeft := adoptsOrphans || process.GroupExists(a.pid) // elsewhere, the end of every task would cost another search
-	return !isStopped && isLeft && a.launch.Container == nil
-}
-
-// mustLeaveNoWork reports whether the success of an ended command depends on its other programs. In a container, init waits for them.
-func (a *attempt) mustLeaveNoWork() bool {
-	return a.launch.Strict && a.hasSucceeded() && !a.launch.LeaveRunning && a.launch.Container == nil
-}
-
-// The waits between two looks at the programs of an ended command.
-const (
-	pipeWaitFirst   = time.Millisecond
-	pipeWaitLongest = 100 * time.Millisecond
 )
 
 // remnant is what a wait for the programs of an ended command has seen.
@@ -41,76 +21,35 @@ type remnant struct {
 // finishOthers lets the programs of an ended command finish, as far as its stage and a stop allow. The caller holds mu, which is released
 // for the waits.
 func (g *guard) finishOthers(a *attempt, hasLeftovers bool) (seen remnant) {
-	awaitsWork := hasLeftovers && a.mustLeaveNoWork()
+	awaitsWork := hasLeftovers && a.awaitsWork()
 	wasSignalled := a.stop.signalled
-	switch {
-	case awaitsWork:
-		seen = g.finishWork(a)
-	case hasLeftovers && a.mayHaveReaders():
-		seen = g.finishPipes(a)
+	if awaitsWork {
+		seen = g.finishSession(a)
 	}
 	if a.stop.signalled && !a.stop.killing {
 		g.finishHandlers(a)
 	}
 	if awaitsWork && wasSignalled && !a.stop.killing { // the command has seen the stop, so programs that have obeyed it are not cut
-		seen = g.finishWork(a)
+		seen = g.finishSession(a)
 	}
 	return seen
 }
 
-// finishWork gives all programs in the session of an ended command its stop_grace. SIGTERM ends the wait, and finishHandlers takes over.
-// The caller holds mu, as for finishPipes.
-func (g *guard) finishWork(a *attempt) (seen remnant) {
+// finishSession calls finishWork for the programs in the session of an ended command. SIGTERM ends the wait, and finishHandlers takes over.
+func (g *guard) finishSession(a *attempt) (seen remnant) {
 	var last finding
-	grace := max(a.launch.StopGrace.Duration(), process.LeastWorkGrace)
-	remains := g.beginFinishing(a, grace, &last, func() bool { return a.stop.signalled || a.stop.killing })
-	g.mu.Unlock()
-	end := remains.FinishWork(func() bool {
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		return a.stop.noticed || a.stop.killing
-	})
-	g.mu.Lock()
-	a.cutWork = end.CutNames()
-	seen.killed = end.Killed
-	if !end.IsCut() { // saves a search, which macOS would otherwise add to every task
-		seen.last = &last
-	}
-	return seen
-}
-
-// finishPipes gives the readers of an ended command's pipes its stop_grace.
-func (g *guard) finishPipes(a *attempt) remnant {
-	remains := g.beginFinishing(a, a.launch.StopGrace.Duration(), new(finding), func() bool { return a.stop.killing })
-	g.mu.Unlock()
-	end := remains.FinishPipes()
-	g.mu.Lock()
-	a.cutPipe = end.IsCut()
-	a.pipeNote = end.PipeNote()
-	return remnant{killed: end.Killed}
-}
-
-// beginFinishing returns the programs of an ended command, with the time that is left for them. The lease and stop orders still apply, but
-// the timeout does not. Each search goes into last. isOver ends the time early. It is called with mu, which the caller holds too.
-func (g *guard) beginFinishing(a *attempt, left time.Duration, last *finding, isOver func() bool) process.Remains {
-	a.finishing = true
-	a.timeoutAt = 0
-	waits := async.Backoff{First: pipeWaitFirst, Limit: pipeWaitLongest}
 	list := func() []process.Info {
-		*last, _ = g.search(a, false) // killUntilGone logs the error
+		last, _ = g.search(a, false) // killUntilGone logs the error
 		return last.certain
 	}
-	pause := func() (hasTime bool) {
-		wait := min(waits.Next(), left)
-		<-g.clock.After(wait)
-		g.mu.Lock()
-		defer g.mu.Unlock()
-		if a.paused == 0 && !a.frozen.on {
-			left -= wait
+	g.finishWork(a, func(wait process.Wait) (cut string) {
+		cut, seen.killed = process.Remains{Session: a.pid, List: list}.FinishWork(wait)
+		if cut == "" { // saves a search, which macOS would otherwise add to every task
+			seen.last = &last
 		}
-		return wait > 0 && !isOver()
-	}
-	return process.Remains{Session: a.pid, List: list, Pause: pause}
+		return cut
+	})
+	return seen
 }
 
 // endLeftovers kills the processes that a command left running, and records the names of their programs.

@@ -17,7 +17,7 @@ func (g *guard) sendTerm(a *attempt) {
 	if c != nil && a.launch.savesAfterStop() && c.Terminate() == nil {
 		return
 	}
-	a.child.terminate()
+	a.terminate()
 	if a.launch.savesAfterStop() { // while the last look is still true
 		a.stop.members.TermTimed()
 	}

@@ -1,6 +1,6 @@
 package guard
 
-// answerSteps handles OpSteps: has a program of the task lost a step at a stop? A shell counts only in a strict stage.
+// answerSteps handles OpSteps: has a program or shell of the task lost a step at a stop?
 func (g *guard) answerSteps(a *attempt, question int64) {
 	g.mu.Lock()
 	members := a.stop.members
@@ -11,8 +11,7 @@ func (g *guard) answerSteps(a *attempt, question int64) {
 	if c := a.launch.Container; c != nil {
 		ofProgram, ofShell = c.HasLostStep(g.clock)
 	}
-	hasLost := ofProgram || ofShell && a.launch.Strict
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.notify(&Message{Op: OpSteps, X: a.x, From: question, HasLostStep: hasLost})
+	g.notify(&Message{Op: OpSteps, X: a.x, From: question, HasLostStep: ofProgram || ofShell})
 }

@@ -34,7 +34,8 @@ func (s *Request) contained(v *vars, dir string) (*Contained, error) {
 	}
 	st := &s.Stage
 	c.Rest = &Request{Node: "image " + st.Image, Dir: dir, Script: s.Script, Own: s.Own, Item: s.Item, Items: s.Items, Block: s.Block, SetupDir: s.SetupDir,
-		Stage: task.StageSpec{Strict: st.Strict, Image: st.Image, Run: st.Run, Command: st.Command, Shell: st.Shell, Env: st.Env, Columns: st.Columns, Size: st.Size, NewVars: st.NewVars, ItemIsStdin: st.ItemIsStdin}}
+		Stage: task.StageSpec{Image: st.Image, Run: st.Run, Command: st.Command, Shell: st.Shell, Env: st.Env, Columns: st.Columns, Size: st.Size, NewVars: st.NewVars, ItemIsStdin: st.ItemIsStdin}}
+	c.Rest.Stage.Strict = true // the init of the container may be that of 0.14.0
 	c.Rest.Stage.Resources.MilliCPU = st.Resources.MilliCPU
 	if err := s.passEnvFiles(c.Rest); err != nil {
 		return nil, asStartError(err)

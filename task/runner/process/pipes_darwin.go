@@ -34,10 +34,10 @@ var descriptorInfo = sync.OnceValue(func() (call func(pid, fd, flavor int32, buf
 })
 
 // pipesOf returns the pipes without a name that a process has open.
-func pipesOf(pid int) (ends []pipeEnd, isHidden bool) {
+func pipesOf(pid int) (ends []pipeEnd) {
 	call := descriptorInfo()
 	if call == nil {
-		return nil, false
+		return nil
 	}
 	info := make([]byte, 1024) // far more than it needs
 	for fd := range maxDescriptors {
@@ -46,15 +46,7 @@ func pipesOf(pid int) (ends []pipeEnd, isHidden bool) {
 		}
 		bothEnds := binary.NativeEndian.Uint64(info[handleAt:]) ^ binary.NativeEndian.Uint64(info[peerHandleAt:])
 		writes := binary.NativeEndian.Uint32(info[openFlagsAt:])&openForWriting != 0
-		ends = append(ends, pipeEnd{pid: pid, fd: fd, id: pipeID(bothEnds), writes: writes})
+		ends = append(ends, pipeEnd{fd: fd, id: pipeID(bothEnds), writes: writes})
 	}
-	return ends, false
+	return ends
 }
-
-// On macOS, every program with a pipe as its input counts as a reader.
-
-func isInBackground(int) bool { return false }
-func isWorking(int) bool      { return false }
-func hasClosedInput(int) bool { return false }
-func holdsData(pipeEnd) bool  { return false }
-func onlyListens([]Info) bool { return false }

@@ -20,9 +20,6 @@ const (
 // execFlag is P_EXEC of sys/proc.h: the process has called exec.
 const execFlag = 0x4000
 
-// startingMicros is how long a new process counts as starting. The state does not tell, because macOS lists a sleeping process as running.
-const startingMicros = 100_000
-
 func microsOf(t unix.Timeval) uint64 { return uint64(t.Sec)*1_000_000 + uint64(t.Usec) }
 
 func List() ([]Info, error) {
@@ -30,8 +27,6 @@ func List() ([]Info, error) {
 	if err != nil {
 		return nil, err
 	}
-	var now unix.Timeval
-	_ = unix.Gettimeofday(&now) // fails only for an invalid address
 	out := make([]Info, 0, len(all))
 	for _, k := range all {
 		if k.Proc.P_stat == zombieState {
@@ -42,9 +37,8 @@ func List() ([]Info, error) {
 		if err != nil {
 			continue
 		}
-		began := microsOf(k.Proc.P_starttime)
 		out = append(out, Info{PID: pid, PPID: int(k.Eproc.Ppid), pgrp: int(k.Eproc.Pgid), SID: sid, Name: unix.ByteSliceToString(k.Proc.P_comm[:]),
-			Start: began, Forked: k.Proc.P_flag&execFlag == 0, Starting: microsOf(now)-began < startingMicros})
+			Start: microsOf(k.Proc.P_starttime), Forked: k.Proc.P_flag&execFlag == 0})
 	}
 	return out, nil
 }

@@ -92,7 +92,6 @@ func parseStat(line []byte) (p Info, ok bool) {
 	p.Start, _ = strconv.ParseUint(f[19], 10, 64)
 	p.Dying = isDying(f)
 	p.Forked = flagsOf(f)&forkedFlag != 0
-	p.Starting = isStarting(f)
 	return p, p.PID > 0
 }
 
@@ -103,7 +102,7 @@ const (
 	signaledFlag = 0x400 // PF_SIGNALED
 )
 
-// flagsOf reads the fields of a stat line from the state on, like the next two functions.
+// flagsOf reads the fields of a stat line from the state on, like isDying.
 func flagsOf(fields []string) uint64 {
 	const flagsAt = 6
 	flags, _ := strconv.ParseUint(fields[flagsAt], 10, 64)
@@ -118,15 +117,6 @@ func isDying(fields []string) bool {
 	}
 	pending, _ := strconv.ParseUint(fields[pendingAt], 10, 64)
 	return flagsOf(fields)&(exitingFlag|signaledFlag) != 0 || pending&(1<<(unix.SIGKILL-1)) != 0
-}
-
-// isStarting reports whether a process wants to run, and has hardly had a CPU.
-func isStarting(fields []string) bool {
-	const userTimeAt, systemTimeAt = 11, 12
-	const enoughTicks = 2
-	user, _ := strconv.Atoi(fields[userTimeAt])
-	system, _ := strconv.Atoi(fields[systemTimeAt])
-	return fields[0] == "R" && user+system < enoughTicks
 }
 
 // Read returns a process, unless it has ended.
@@ -158,13 +148,11 @@ func hasLiveThread(pid int) bool {
 // ignoresTerm reports whether SIGTERM does nothing to a process, because it ignores the signal or has ended.
 func ignoresTerm(pid int) bool {
 	hasEnded := func() bool { return IsZombie(pid) && !Ending(pid) }
-	return ignores(pid, unix.SIGTERM) || hasEnded()
+	return listsSignal(pid, "SigIgn", unix.SIGTERM) || hasEnded()
 }
 
 // WasKilled reports whether a process has got SIGKILL. That signal stays pending until the process is reaped.
 func WasKilled(pid int) bool { return listsSignal(pid, "ShdPnd", unix.SIGKILL) }
-
-func ignores(pid int, sig syscall.Signal) bool { return listsSignal(pid, "SigIgn", sig) }
 
 // listsSignal reports whether a set of signals in /proc/PID/status has a signal.
 func listsSignal(pid int, set string, sig syscall.Signal) bool {

@@ -1,95 +1,63 @@
-//go:build unix
-
 package process
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"time"
+
+	"lanjobs/task"
+	"lanjobs/task/text/wording"
 )
 
-// This file waits for the work that a successful command has left in the background, as in: gzip a & gzip b
+// This file waits for the work that an ended command has left in the background, as in: gzip a & gzip b
 
-// LeastWorkGrace is how long work may go on if stop_grace is shorter. A helper that has just started, or was just told to end, looks like work.
-const LeastWorkGrace = time.Second
+const (
+	// leastGrace is how long work may go on if stop_grace is shorter. A helper that has just started, or was just told to end, looks like work.
+	leastGrace = time.Second
+	// graceAfterFailure lets the cause of a failure pass through exec > >(tee log). It is short, because a script that has failed has often
+	// not stopped its server, which would delay the report by the whole stop_grace.
+	graceAfterFailure = 5 * time.Second
+)
 
-// FinishWork waits until the command's session has only helpers. It returns the processes that were still at work when the time was up.
-//
-// isStopped reports whether a stop may have reached the processes. Their end then proves nothing, so it returns those that it saw last.
-func (r Remains) FinishWork(isStopped func() bool) (end Finished) {
+// WorkGrace returns how long the work of an ended command may go on.
+func WorkGrace(stopGrace task.Millis, hasSucceeded bool) time.Duration {
+	grace := max(stopGrace.Duration(), leastGrace)
+	if hasSucceeded {
+		return grace
+	}
+	return min(grace, graceAfterFailure)
+}
+
+// Wait is a wait for the work of an ended command.
+type Wait struct {
+	IsStopped func() bool // reports whether a stop may have reached the processes
+	Pause     func() bool // waits a moment, and reports whether there is more time
+}
+
+// Finish waits until working returns no program. It names the first few that were still at work when the time was up, or returns "".
+// After a stop their end proves nothing, so it names those that it saw last.
+func (w Wait) Finish(working func() (programs []string)) (cut string) {
 	for {
-		working, others := r.look()
-		if len(working) == 0 && runtime.GOOS == "linux" { // a listing misses a process whose parent starts it and exits meanwhile
-			working, others = r.look()
+		programs := working()
+		if len(programs) == 0 && runtime.GOOS != "darwin" { // a listing misses a process whose parent starts it and exits meanwhile
+			programs = working()
 		}
-		if len(working) == 0 {
-			if !isStopped() {
-				end.cut = nil
-			}
-			return end
+		if len(programs) == 0 && !w.IsStopped() {
+			return ""
 		}
-		end.cut = slices.DeleteFunc(slices.Concat(working...), func(p Info) bool { return !r.isWork(p) })
-		if !isStopped() {
-			for _, tree := range blockersOf(working, others) {
-				KillAll(tree)
-				end.Killed = append(end.Killed, tree...)
-			}
+		if len(programs) == 0 {
+			return cut
 		}
-		if !r.Pause() {
-			return end
+		cut = firstNames(programs)
+		if !w.Pause() {
+			return cut
 		}
 	}
 }
 
-// look returns the trees of processes that have work, and the other ones.
-func (r Remains) look() (working, others [][]Info) {
-	for _, tree := range treesOf(r.List()) {
-		if slices.ContainsFunc(tree, r.isWork) {
-			working = append(working, tree)
-		} else {
-			others = append(others, tree)
-		}
-	}
-	return working, others
-}
-
-func (r Remains) isWork(p Info) bool {
-	return p.SID == r.Session && !isExpendable(p) && !IsSharedAgent(p)
-}
-
-// blockersOf returns those of the other trees that keep work from the end of its input, as sleep does in: exec > >(tee log); sleep 600 &
-// It returns none while some work reads no pipe, because that work may need them.
-func blockersOf(working, others [][]Info) (blockers [][]Info) {
-	if len(others) == 0 {
-		return nil
-	}
-	var awaited []pipeID
-	for _, tree := range working {
-		read, _ := outerPipesOf(tree)
-		if len(read) == 0 {
-			return nil
-		}
-		awaited = append(awaited, read...)
-	}
-	for _, tree := range others {
-		if _, written := outerPipesOf(tree); overlap(written, awaited) {
-			blockers = append(blockers, tree)
-		}
-	}
-	return blockers
-}
-
-// outerPipesOf returns the pipes from which a tree of processes waits for the data of others, and all that it could write to.
-func outerPipesOf(tree []Info) (read, written []pipeID) {
-	for _, p := range tree {
-		ends, _ := pipesOf(p.PID) // none if it hides its files
-		for _, end := range ends {
-			if end.writes {
-				written = append(written, end.id)
-			} else {
-				read = append(read, end.id)
-			}
-		}
-	}
-	return slices.DeleteFunc(read, func(id pipeID) bool { return slices.Contains(written, id) }), written
+func firstNames(programs []string) string {
+	const maxNames = 5
+	names := task.Map(programs, func(name string) string { return cmp.Or(name, "?") })
+	return wording.FirstFew(slices.Compact(slices.Sorted(slices.Values(names))), maxNames, ", ")
 }

@@ -51,8 +51,7 @@ func WritingOfStopped(procs []Info, dir string, clock task.Clock) Writing {
 func isPiped(procs []Info) bool {
 	var printed, read []pipeID
 	for _, p := range procs {
-		ends, _ := pipesOf(p.PID) // WritingOf reports a hidden process
-		for _, end := range ends {
+		for _, end := range pipesOf(p.PID) { // WritingOf reports a hidden process
 			switch {
 			case end.fd == unix.Stdout, end.fd == unix.Stderr:
 				printed = append(printed, end.id)

@@ -51,7 +51,7 @@ func (w *Workspace) findResults(pattern string, room int) (glob.Matches, error) 
 	if wholeErr == nil {
 		_, wholeErr = w.describeAll(made)
 	}
-	if _, err := folderEntries(whole.EmptyFolders); err != nil && w.WholeFolders {
+	if _, err := folderEntries(whole.EmptyFolders); err != nil {
 		wholeErr = err
 	}
 	if wholeErr == nil && len(made) > 0 && len(made) <= room {

@@ -27,7 +27,7 @@ func makeFolders(t *testing.T, w *Workspace, names ...string) {
 	}
 }
 
-func TestOnlyAStrictTaskKeepsTheEmptyFoldersOfAResultFolder(t *testing.T) {
+func TestAResultFolderKeepsItsEmptyFoldersUnlessItsAttemptIsLenient(t *testing.T) {
 	const files = "logs/a repo/HEAD top/a"
 	for isStrict, want := range map[bool]string{false: files, true: files + " logs/old repo/.hidden repo/refs/tags"} {
 		w := started(t, []string{"repo", "logs/**", "top/*", "optional"})
@@ -50,7 +50,6 @@ func TestTooManyEmptyFoldersFailPermanently(t *testing.T) {
 
 func TestAFolderWithoutFilesIsNoResult(t *testing.T) {
 	w := started(t, []string{"out"})
-	w.WholeFolders = true
 	makeFolders(t, w, "out/sub")
 	if err := w.SaveAll(t.Context(), &notingCarrier{}); err == nil || !strings.Contains(err.Error(), "--optional-results instead of --results") {
 		t.Error(err)
@@ -89,7 +88,6 @@ func TestAnOptionalFolderThatDoesNotFitFailsNoTask(t *testing.T) {
 func TestNoPartOfTooManyResultsIsSaved(t *testing.T) {
 	tier.Medium(t)
 	w, c := started(t, []string{"out"}), &notingCarrier{}
-	w.WholeFolders = true
 	for i := range task.MaxResults + 1 {
 		write(t, w, 2021, "out/"+strconv.Itoa(i))
 	}

@@ -74,7 +74,7 @@ func (w *Workspace) ofFinishedItem(name string) bool {
 }
 
 // FetchItem puts the files of the item at a position into the directory. borrowed has those whose names were not there before, and
-// with WholeFolders each new folder before its content. The files are downloaded into the folder incoming, which the task cannot reach, and then moved.
+// each new folder before its content. The files are downloaded into the folder incoming, which the task cannot reach, and then moved.
 func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, position int64) (borrowed []string, err error) {
 	if err := errors.Join(files.RemoveTree(incoming), os.Mkdir(incoming, 0o700)); err != nil {
 		return nil, err
@@ -93,12 +93,7 @@ func (w *Workspace) FetchItem(ctx context.Context, c Carrier, incoming string, p
 	if err != nil {
 		return nil, err
 	}
-	staysForLaterItems := func(name string) bool {
-		info, err := os.Lstat(filepath.Join(incoming, name))
-		isFolder := err == nil && info.IsDir()
-		return w.Has(name) || isFolder && !w.WholeFolders
-	}
-	borrowed = slices.DeleteFunc(slices.Clone(names), staysForLaterItems)
+	borrowed = slices.DeleteFunc(slices.Clone(names), w.Has)
 	for _, top := range slices.Compact(task.Map(names, w.withMissingFolders)) {
 		dir, err := w.OpenFile(path.Dir(top))
 		if err == nil {

@@ -38,7 +38,7 @@ func (c itemCarrier) Fetch(_ context.Context, w *Workspace) error {
 func TestAnItemBorrowsThoseOfItsFilesThatWereNotThere(t *testing.T) {
 	w, incoming := &Workspace{Dir: t.TempDir()}, t.TempDir()
 	c := itemCarrier{names: [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1", "ref"}, {"data/a/", "data/c/empty/"}}}
-	for position, want := range [][]string{{"data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b/1"}, nil} {
+	for position, want := range [][]string{{"data", "data/a", "data/a/1", "data/a/2", "ref"}, {"data/a/3", "data/b", "data/b/1"}, {"data/c", "data/c/empty"}} {
 		borrowed, err := w.FetchItem(t.Context(), c, incoming, int64(position))
 		if err != nil || !slices.Equal(borrowed, want) {
 			t.Errorf("item %d: got %q, %v, want %q", position, borrowed, err, want)
@@ -52,7 +52,7 @@ func TestAnItemBorrowsThoseOfItsFilesThatWereNotThere(t *testing.T) {
 }
 
 func TestTheFoldersOfAFinishedItemGoUnlessTheyHaveFilesOfTheTask(t *testing.T) {
-	w := &Workspace{Dir: t.TempDir(), WholeFolders: true}
+	w := &Workspace{Dir: t.TempDir()}
 	borrowed, err := w.FetchItem(t.Context(), itemCarrier{names: [][]string{{"a/empty/", "a/src/1", "b/1"}}}, t.TempDir(), 0)
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 // This file keeps the result of an earlier run, which was sent along with a folder or a wildcard, from passing as the result of a task.
 
-// NewResults says which results a task must write itself (task.StageSpec.GuardsFiles). Its zero value requires nothing.
+// NewResults says which results a task must write itself. Its zero value requires nothing.
 type NewResults struct {
 	Patterns []string `json:",omitempty"` // those of Results that are named after an item
 	Exempt   []string `json:",omitempty"` // the patterns of the inputs that may be results as they are, like Results

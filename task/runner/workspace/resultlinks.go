@@ -17,9 +17,6 @@ import (
 
 // checkLinks returns an error for a link that a pattern of the results cannot copy. found and searchErr are what findResults has returned.
 func (w *Workspace) checkLinks(pattern string, found glob.Matches, searchErr error) error {
-	if !w.WholeFolders {
-		return nil
-	}
 	if failed, is := errors.AsType[*fs.PathError](searchErr); is && !errors.Is(searchErr, errNotOwn) && w.isLink(failed.Path) {
 		return unfitLink(failed.Path, "an absolute link, or one that leads out of the task's folder")
 	}

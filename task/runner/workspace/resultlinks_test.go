@@ -13,7 +13,6 @@ import (
 // withLink returns the workspace of a task that has left the link out/link beside some files.
 func withLink(t *testing.T, pattern, target string) *Workspace {
 	w := started(t, []string{pattern})
-	w.WholeFolders = true
 	write(t, w, 2021, "out/file", "out/sub/file")
 	systemtest.Symlink(t, target, filepath.Join(w.Dir, "out", "link"))
 	return w
@@ -33,11 +32,11 @@ func TestALinkThatAResultFolderWouldLoseFailsTheTask(t *testing.T) {
 	}
 }
 
-func TestABrokenLinkFailsOnlyARequiredFolderOfANewJob(t *testing.T) {
-	stored, optional := withLink(t, "out", "missing"), withLink(t, "out", "missing")
-	stored.WholeFolders = false
+func TestABrokenLinkFailsOnlyARequiredFolder(t *testing.T) {
+	lenient, optional := withLink(t, "out", "missing"), withLink(t, "out", "missing")
+	lenient.WholeFolders = false
 	optional.Optional = optional.Results
-	for _, w := range []*Workspace{stored, optional, withLink(t, "out/*", "missing")} {
+	for _, w := range []*Workspace{lenient, optional, withLink(t, "out/*", "missing")} {
 		if got, want := saved(t, w).leftOut, (task.Omission{Name: "out/link", Why: task.OmitBrokenLink}); !slices.Contains(got, want) {
 			t.Errorf("got the omissions %v, want %v", got, want)
 		}

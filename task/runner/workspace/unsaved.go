@@ -3,6 +3,7 @@ package workspace
 import (
 	"io/fs"
 	"slices"
+	"strings"
 
 	"lanjobs/task"
 	"lanjobs/task/runner/files"
@@ -87,4 +88,14 @@ func (w *Workspace) hasChosenFiles() bool {
 // isWritten reports whether the task has written a file. An input has the date of its original, which a wrong clock may put into the future.
 func (w *Workspace) isWritten(s files.Stamp) bool {
 	return w.began != 0 && s.Modified >= w.began && s.Touched >= s.Modified
+}
+
+// isLitter reports whether a file or folder is hidden, or one that tools make for themselves.
+func isLitter(e fs.DirEntry) bool {
+	name := strings.ToLower(e.Name())
+	if !e.IsDir() {
+		return strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".pyc")
+	}
+	isCache := name == "__pycache__" || strings.HasSuffix(name, "cache")
+	return strings.HasPrefix(name, ".") || isCache || name == "node_modules" || strings.HasSuffix(name, ".egg-info")
 }

@@ -13,7 +13,7 @@ import (
 
 // started returns the workspace of a task that has got some common inputs. All its patterns without wildcards may be folders.
 func started(t *testing.T, results []string, common ...string) *Workspace {
-	w := &Workspace{Dir: t.TempDir(), Results: results, Folders: FolderPatterns(results, nil), Common: common}
+	w := &Workspace{Dir: t.TempDir(), Results: results, Folders: FolderPatterns(results, nil), Common: common, WholeFolders: true}
 	write(t, w, 2020, common...)
 	w.NoteStart()
 	w.NoteCommon()

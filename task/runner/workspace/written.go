@@ -38,6 +38,14 @@ func (w *Workspace) KeepWritten(ctx context.Context, k Keeper, given *Inventory)
 	return len(written), cmp.Or(notKept, notFound, notRead, badFolder)
 }
 
+// FirstWritten returns one of the files that KeepWritten would keep, or "". Only an attempt that was taken over from 0.14.0 needs it.
+func (w *Workspace) FirstWritten(given *Inventory) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	names, _, _ := w.findWritten(given) // what it misses gets no warning
+	return strings.ToValidUTF8(cmp.Or(names...), "?")
+}
+
 // findWritten returns the sorted names of the written files that are neither reports nor results, and the new empty folders. Of too many
 // files it takes the newest, because a task unpacks its material before it works.
 func (w *Workspace) findWritten(given *Inventory) (names, empty []string, problem error) {
