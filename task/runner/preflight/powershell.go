@@ -16,34 +16,50 @@ import (
 const powerShellUTF8 = "$OutputEncoding = New-Object Text.UTF8Encoding; " +
 	"try { [Console]::OutputEncoding = $OutputEncoding; [Console]::InputEncoding = $OutputEncoding } catch { $Error.Clear() }; "
 
+// stopAtFailedProgram does before version 7.4 what $PSNativeCommandUseErrorActionPreference does since. PowerShell assigns $LASTEXITCODE
+// when a program ends, and makes an error of the program's statement if that fails. So the variable gets a validator that takes only 0.
+// The validator is hidden from the debugger, which would take it for a further statement of a stopped script.
+const stopAtFailedProgram = "if ($PSVersionTable.PSVersion -lt [version]'7.4') { try { " +
+	"[ValidateScript({ [Diagnostics.DebuggerHidden()]param() $global:lanjobsExitCode = $_; -not ($_ -and $PSNativeCommandUseErrorActionPreference) })]" +
+	"$global:LASTEXITCODE = 0; $global:LASTEXITCODE = 1 } catch { }; " +
+	"if ($lanjobsExitCode -ne 1 -or $LASTEXITCODE) { throw 'This PowerShell cannot stop a script at a failed program. Install PowerShell 7.4 or later.' }; " +
+	"$Error.Clear() }; "
+
+// allowRedirectedErrors is for a script that redirects standard error. Before version 7.2, each such line of a program counts as an error,
+// and would stop the script. So only cmdlets are told to stop.
+const allowRedirectedErrors = "if ($PSVersionTable.PSVersion -lt [version]'7.2') { " +
+	"$ErrorActionPreference = 'Continue'; $PSDefaultParameterValues['*:ErrorAction'] = 'Stop' }; "
+
+// reportError prints the error that has ended a script, and chooses the exit code. The validator's own error only says that a value is
+// not valid, and the keyword exit causes it too.
+const reportError = "$ok = $false; $code = 1; $text = ($_ | Out-String).TrimEnd(); $kind = $_.Exception.GetType().Name; " +
+	"if ($kind -eq 'NativeCommandExitException') { $code = $_.Exception.ExitCode } " +
+	"elseif ($kind -eq 'CommandNotFoundException') { $code = 127 } " +
+	"elseif ($lanjobsExitCode -and $_.Exception.GetBaseException().Message -clike '*LASTEXITCODE*') { " +
+	"$code = $lanjobsExitCode; $text = ''; if ($kind -eq 'ApplicationFailedException') { " +
+	"$text = 'A program has ended with exit code ' + $code + '. ' + $_.InvocationInfo.PositionMessage } }; " +
+	"if ($text) { [Console]::Error.WriteLine($text) }"
+
 // powerShellLine returns the command that runs a script file. It has no double quotes, which Windows would have to escape.
 func powerShellLine(file, script string) string {
-	strict := "$true"
-	if checksExitCodes(script) {
-		strict = "$false"
+	line := powerShellUTF8 + powerShellStop + "$ErrorActionPreference = 'Stop'; "
+	if !checksExitCodes(script) {
+		line += "$PSNativeCommandUseErrorActionPreference = $true; " + stopAtFailedProgram
 	}
-	line := powerShellUTF8 + powerShellStop + "$ErrorActionPreference = 'Stop'; $PSNativeCommandUseErrorActionPreference = " + strict + "; "
 	if code := runnableCode(script); strings.Contains(code, "2>") || strings.Contains(code, "*>") {
-		// Before version 7.2, each redirected line of a program's standard error counts as an error, and would stop the script.
-		line += "if ($PSVersionTable.PSVersion -lt [version]'7.2') { $ErrorActionPreference = 'Continue' }; "
+		line += allowRedirectedErrors
 	}
 	if withNextItem(script) != script {
 		line += nextItemFunction
 	}
-	return line + "try { & '" + doubleQuotes.Replace(file) + "'; $ok = $?; $code = $LASTEXITCODE } catch { " +
-		"$ok = $false; $code = 1; [Console]::Error.WriteLine(($_ | Out-String).TrimEnd()); $kind = $_.Exception.GetType().Name; " +
-		"if ($kind -eq 'NativeCommandExitException') { $code = $_.Exception.ExitCode } " +
-		"elseif ($kind -eq 'CommandNotFoundException') { $code = 127 } }; " +
-		// Before version 7.4 a failed program does not stop the script, so the last program decides.
-		"if ($ok -and -not (" + strict + " -and $PSVersionTable.PSVersion -lt [version]'7.4')) { $code = 0 }; " +
+	return line + "try { & '" + doubleQuotes.Replace(file) + "'; $ok = $?; $code = $LASTEXITCODE } catch { " + reportError + " }; " +
 		// PowerShell holds a table back for 300 ms to size its columns. The keyword exit would discard it, and all that was printed after it.
-		"if (-not $ok -and -not $code) { $code = 1 }; $host.SetShouldExit([int]$code)"
+		"if ($ok) { $code = 0 } elseif (-not $code) { $code = 1 }; $host.SetShouldExit([int]$code)"
 }
 
-// nextItemFunction is lanjobs task next without its exit code 1 at the end of a batch, which would fail the script. Before version 7.4 it also
-// fails the current item if its last program has failed.
-const nextItemFunction = "function lanjobs-next-item { if ($LASTEXITCODE -and $PSVersionTable.PSVersion -lt [version]'7.4') { exit $LASTEXITCODE }; " +
-	"$PSNativeCommandUseErrorActionPreference = $false; lanjobs task next; if ($LASTEXITCODE -gt 1) { exit $LASTEXITCODE }; $global:LASTEXITCODE = 0 }; "
+// nextItemFunction is lanjobs task next without its exit code 1 at the end of a batch, which would fail the script.
+const nextItemFunction = "function lanjobs-next-item { $PSNativeCommandUseErrorActionPreference = $false; " +
+	"lanjobs task next; if ($LASTEXITCODE -gt 1) { exit $LASTEXITCODE }; $global:LASTEXITCODE = 0 }; "
 
 var assignsNext = lazy.Regexp(`\$\w+\s*=[\s$(&]*(lanjobs(?:\.exe)? +task +next)\b`)
 

@@ -3,7 +3,9 @@ package preflight
 import (
 	"encoding/json"
 	"maps"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -104,5 +106,50 @@ func TestTextInAPowerShellScriptStaysText(t *testing.T) {
 	}
 	if powerShellLine("a.ps1", text) != powerShellLine("a.ps1", "echo") {
 		t.Error("a string has changed how the script is started")
+	}
+}
+
+// pwsh stands in for version 5.1 here: it has that number, and the preference of 7.4 gets a name that it does not know.
+func TestPowerShell5StopsAtAFailedProgram(t *testing.T) {
+	tier.Medium(t)
+	systemtest.NeedUnixPrograms(t, "pwsh", "sh")
+	const fails, never = "sh -c 'exit 12'", "\nNew-Item never"
+	for name, c := range map[string]struct {
+		before, script, want string
+		code                 int
+	}{
+		"successes":         {script: "sh -c :\nsh -c 'echo a >&2' 2>&1\necho done", want: "done"},
+		"a statement":       {script: "echo a\n" + fails + never, want: "script.ps1:2", code: 12},
+		"an assignment":     {script: "$a = (" + fails + ")" + never, want: "exit code 12", code: 12},
+		"a pipe":            {script: fails + " | sh -c cat" + never, code: 12},
+		"a function":        {script: "function f { 1, 2 | ForEach-Object { " + fails + never + " } }\nf", code: 12},
+		"a redirection":     {script: fails + " 2>&1" + never, code: 12},
+		"a cmdlet after it": {script: "sh -c : 2>&1\nGet-Item /no/such/file" + never, want: "/no/such/file", code: 1},
+		"catch":             {script: "try { " + fails + " } catch { echo handled }\necho done", want: "done"},
+		"an error after it": {script: "try { " + fails + " } catch { }\nthrow 'own'", want: "own", code: 1},
+		"its own check":     {script: fails + "\nif ($LASTEXITCODE -gt 12) { exit 9 }\necho done", want: "done"},
+		"the preference":    {script: "& { $PSNativeCommandUseErrorActionPreference = $false; " + fails + " }\necho done", want: "done"},
+		"exit":              {script: "[pscustomobject]@{ name = 'row' }\nexit 75" + never, want: "row", code: 75},
+		"a batch":           {script: "function lanjobs { sh -c 'exit 1' }\nwhile ($i = lanjobs task next) { }\necho done", want: "done"},
+		"no validator":      {before: "Set-Variable LASTEXITCODE 0 -Option Constant\n", script: never, want: "PowerShell 7.4", code: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dir := t.TempDir()
+			file := filepath.Join(dir, "script.ps1")
+			asOld := strings.NewReplacer("PSNativeCommandUseErrorActionPreference", "unknownPreference").Replace
+			if err := os.WriteFile(file, []byte(asOld(withNextItem(c.script)+powerShellEnd(c.script))), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			cmd := exec.Command("pwsh", "-NoProfile", "-Command", "$PSVersionTable.PSVersion = [version]'5.1'\n"+c.before+asOld(powerShellLine(file, c.script)))
+			cmd.Dir = dir
+			out, _ := cmd.CombinedOutput()
+			if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.Contains(string(out), c.want) || c.before == "" && strings.Contains(string(out), "valid") {
+				t.Errorf("got exit code %d and %q, want %d and %q", code, out, c.code, c.want)
+			}
+			if _, err := os.Stat(filepath.Join(dir, "never")); err == nil {
+				t.Error("the script has gone on")
+			}
+		})
 	}
 }

@@ -37,7 +37,7 @@ func TestPowerShell5EndsItsScriptAtCtrlBreak(t *testing.T) {
 		"no statement is left":    {script: program, files: "saved", succeeds: true},
 		"the last program fails":  {script: strings.Replace(program, "> saved", "> saved; exit 3", 1), files: "saved"},
 		"no stop":                 {script: "New-Item next", files: "next", succeeds: true},
-		"the handler is refused":  {before: "$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'\n", script: "New-Item next", files: "next"},
+		"the handler is refused":  {before: "$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'\n", script: "New-Item next; $?", files: "next"},
 		"a later version is left": {before: "$PSVersionTable.PSVersion = [version]'7.4'\n", script: "if ($host.DebuggerEnabled) { New-Item next }", files: "next", succeeds: true},
 	} {
 		t.Run(name, func(t *testing.T) {
