@@ -8,6 +8,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 )
 
@@ -83,7 +84,7 @@ func withShell(words []string) []string {
 	if !isLine || runtime.GOOS == "windows" {
 		return words
 	}
-	return []string{"sh", "-c", words[0]}
+	return append(shell.Runner(words[0]), words[0])
 }
 
 // retypeFlags returns the flags in a result of Sort. It says so if it must leave out a value.

@@ -15,6 +15,7 @@ import (
 	"lanjobs/task"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/spec/mentions"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
@@ -153,7 +154,7 @@ func (l colons) program(item string) []string {
 	if !placeholder().MatchString(script) {
 		script += " " + item
 	}
-	return []string{"sh", "-c", script}
+	return append(shell.Runner(script), script)
 }
 
 // placeholder matches {}, {/.}, {2} and the like, but not ${1}.

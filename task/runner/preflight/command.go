@@ -81,7 +81,7 @@ func (s *Request) command(v *vars, dir string) (path string, args []string, err 
 		switch {
 		case strings.ContainsAny(c.Words[0], "|<>;&") || strings.Contains(c.Words[0], " ") && !isPath(strings.Fields(c.Words[0] + " x")[0]):
 			err = cannotStart(NotFound, "no program %q on %s. A command has no shell: write each argument as a word of its own, or put %s before the line",
-				args[0], s.Node, lineRunner(runtime.GOOS))
+				args[0], s.Node, lineRunner(runtime.GOOS, args[0]))
 		case !isPath(args[0]):
 			advice := programAdvice(runtime.GOOS, args[0], s.isInFolder(args[0], v, dir))
 			err = &StartError{Code: NotFound, Text: fmt.Sprintf("%s of %s. %s", bad.Text, s.Node, advice), Lacks: task.Need{Kind: task.NeedProgram, Name: args[0]}}

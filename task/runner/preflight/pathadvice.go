@@ -2,7 +2,9 @@ package preflight
 
 import (
 	"fmt"
+	"strings"
 
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/system/mswin"
 )
 
@@ -11,7 +13,7 @@ import (
 func programAdvice(goos, program string, isInFolder bool) string {
 	switch {
 	case goos == "windows" && mswin.IsCmdBuiltin(program):
-		return fmt.Sprintf("It is a command of cmd: write %s %s", lineRunner(goos), program)
+		return fmt.Sprintf("It is a command of cmd: write %s %s", lineRunner(goos, program), program)
 	case goos == "windows" && isInFolder:
 		return `For the file in the task's folder, write .\` + program
 	case isInFolder:
@@ -33,9 +35,9 @@ func addFolder(goos string) string {
 }
 
 // lineRunner returns the words that make a shell of a system run the line that follows them.
-func lineRunner(goos string) string {
+func lineRunner(goos, line string) string {
 	if goos == "windows" {
 		return "cmd /c"
 	}
-	return "sh -c"
+	return strings.Join(shell.Runner(line), " ")
 }

@@ -70,7 +70,7 @@ func Split(text string) ([]string, error) {
 	call, isCall := statement.Cmd.(*syntax.CallExpr)
 	hasOperator := len(statement.Redirs) > 0 || statement.Background || statement.Negated
 	if !isCall || hasOperator || len(call.Assigns) > 0 {
-		return nil, fmt.Errorf("%s: no shell runs this line. For pipes, && and >, write -- sh -c '…'; for a variable, --set env.NAME=VALUE", statement.Pos())
+		return nil, fmt.Errorf("%s: no shell runs this line. For pipes, && and >, write -- bash -o pipefail -c '…'; for a variable, --set env.NAME=VALUE", statement.Pos())
 	}
 	var words []string
 	for _, word := range call.Args {

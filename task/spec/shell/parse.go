@@ -31,6 +31,14 @@ func OnlyCall(script string) []string {
 	return templates(simple.Args)
 }
 
+// Runner returns the words that a person should put before a line of sh to run it. With sh -c, only the last program of a pipe could fail it.
+func Runner(line string) []string {
+	if strings.Contains(strings.ReplaceAll(line, "||", ""), "|") {
+		return []string{"bash", "-o", "pipefail", "-c"}
+	}
+	return []string{"sh", "-c"}
+}
+
 // InlineScript returns the script of a command such as sh -c SCRIPT.
 func InlineScript(words []string) (script string, found bool) {
 	if len(words) == 0 || !IsSh(words[0]) {
