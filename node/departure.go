@@ -97,7 +97,7 @@ func (c *Core) announceStop(ctx context.Context) {
 	c.worker.StopPolling()
 	ctx, cancel := transport.WithTimeout(ctx, c.parts.Clock, announceTimeout)
 	defer cancel()
-	request := &transport.SleepRequest{Incarnation: c.parts.Incarnation, Vote: true, Stops: true}
+	request := &transport.SleepRequest{Incarnation: c.parts.Incarnation, Stops: true}
 	if _, err := control.Ask[transport.Ack](ctx, c.control, transport.MethodSleep, request); err != nil {
 		c.parts.Log.Debug("cannot tell the leader that this node stops", "error", err)
 	}

@@ -88,9 +88,6 @@ func NoSlot() Outcome {
 // MaxAhead returns how many shards may wait on a machine for a slot.
 func MaxAhead(slots int) int { return min(AheadPerSlot*slots, MaxSlots) }
 
-// AheadWithFiles is the feature by which shards with small files wait in the slot queue too. Only their own machine needs it.
-var AheadWithFiles = Feature{Level: 16}
-
 // MayWait reports whether the shards of a stage can be handed out ahead of time, as far as the job says. Their files must also be small
 // (Assignment.SmallInputs).
 func (st *StageSpec) MayWait() bool {

@@ -59,8 +59,6 @@ type PollReply struct {
 	Unregistered bool
 	// Yield is set if the node does not follow its latest rules for yielding.
 	Yield *YieldNews `codec:",omitempty" wire:"later"`
-	// Level is the cluster's level. Only a worker of 0.13.0 reads it.
-	Level int `codec:",omitempty" wire:"later"`
 	// Limits has the time limits of the attempts whose job was updated.
 	Limits []AttemptLimits `codec:",omitempty" wire:"later"`
 }

@@ -28,7 +28,6 @@ type FileInputsRequest struct {
 type FileInputsReply struct {
 	Home   task.Home
 	Inputs []FileInput
-	Level  int // the cluster's level; without it a worker of 0.13.0 drops files
 	// Checkpoint has the files of the shard's checkpoint, if it has any. They replace the Inputs that its patterns cover.
 	Checkpoint *task.CheckpointFiles `codec:",omitempty"`
 	Shard      string                `codec:",omitempty"` // as JOB/STAGE/N; set with Checkpoint

@@ -147,8 +147,7 @@ type RejoinRequest struct {
 	Info  task.NodeInfo // the node's description, with its new id
 	Addrs []string      // where the caller listens
 	Why   string        // what is wrong with the caller's Raft store, for the audit log
-	// KeepOldID asks only for the new id and its certificate. A second request without it removes the old id. A leader of 0.10 or
-	// earlier ignores the field, and does both at once.
+	// KeepOldID asks only for the new id and its certificate. A second request without it removes the old id.
 	KeepOldID bool
 }
 
@@ -160,7 +159,7 @@ type SleepRequest struct {
 	// Holding lists the leases of attempts that are still running or not yet reported. The leader frees any other leases that it
 	// has granted to the node, because the node never received them.
 	Holding wire.Fences
-	// Stops says that the node ends now, and will not restart. It comes with Vote, so that an older leader does not take it for a sleep.
+	// Stops says that the node ends now, and will not restart.
 	Stops bool `codec:",omitempty" wire:"later"`
 }
 

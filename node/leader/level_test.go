@@ -97,14 +97,14 @@ func TestMemberThatIsTooOldCanReportWhatItHolds(t *testing.T) {
 func TestClusterThatIsHeldBackStartsNoWork(t *testing.T) {
 	lead(t, func(o *office) {
 		o.submit(1)
-		o.hasOldMember("nas", task.OldestLevel-1, "0.12.0")
+		o.hasOldMember("nas", task.OldestLevel-1, "0.13.0")
 		var held transport.PollReply
 		o.call("b", transport.MethodPoll, &transport.PollRequest{Incarnation: 1, Want: 1, Hold: task.Second}, &held)
 		if len(held.Assignments) > 0 {
 			t.Errorf("below level %d, a poll got %+v", task.OldestLevel, held)
 		}
 		for _, c := range []fsm.Command{&fsm.SubmitJob{}, later{&fsm.SetQueue{Name: "small"}}} {
-			if _, err := o.l.Propose(o.t.Context(), c); !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "nas, which last ran lanjobs 0.12.0") {
+			if _, err := o.l.Propose(o.t.Context(), c); !errors.Is(err, task.ErrNoLeader) || !strings.Contains(err.Error(), "nas, which last ran lanjobs 0.13.0") {
 				t.Errorf("%T got %v, want an error that names nas and allows another try", c, err)
 			}
 		}
@@ -117,7 +117,7 @@ func TestClusterThatIsHeldBackStartsNoWork(t *testing.T) {
 
 func TestClusterThatIsHeldBackNoticesWhoIsOffline(t *testing.T) {
 	lead(t, func(o *office) {
-		o.hasOldMember("nas", task.OldestLevel-1, "0.12.0")
+		o.hasOldMember("nas", task.OldestLevel-1, "0.13.0")
 		o.hasOldMember("laptop", task.OldestLevel, task.OldestRelease)
 		if _, err := o.l.Propose(context.Background(), &fsm.SubmitJob{}); !errors.Is(err, task.ErrConflict) {
 			t.Errorf("while the laptop runs, a submit got %v, want a final refusal", err)

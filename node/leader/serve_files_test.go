@@ -137,7 +137,7 @@ func TestAStoppedMachineGetsNoCopyUntilItIsBack(t *testing.T) {
 		register("c", 1)
 		time.Sleep(20 * time.Second)
 		check("while it is silent, as in a restart", false)
-		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
+		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Stops: true}, &transport.Ack{})
 		check("after its stop", true)
 		register("b", 2)
 		check("after its start", false)

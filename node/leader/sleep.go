@@ -16,7 +16,7 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 		return &transport.Ack{}, nil // ignore a delayed request from before the node restarted
 	}
 	if q.Stops {
-		_, err := c.commit(ctx, c.stopOf(from, q.Incarnation))
+		_, err := c.commit(ctx, &fsm.NoteStop{Node: from, Incarnation: q.Incarnation})
 		return &transport.Ack{}, err
 	}
 	if err := c.takeVote(ctx, from); err != nil || q.Vote {
@@ -38,17 +38,6 @@ func (c *calls) sleep(ctx context.Context, from task.NodeID, q *transport.SleepR
 		}
 	}
 	return &transport.Ack{}, nil
-}
-
-// stopOf returns the command that records the announced stop of a node. The release before can record it only as the reason of an absence.
-func (c *calls) stopOf(id task.NodeID, incarnation uint64) (stop fsm.Command) {
-	stop = &fsm.NoteStop{Node: id, Incarnation: incarnation}
-	c.cfg.Log.Read(func(s *fsm.State) {
-		if s.Nodes.CheckCommand(stop) != nil {
-			stop = &fsm.SetOnline{Node: id, Reason: fsm.ReasonStopped}
-		}
-	})
-	return stop
 }
 
 // reconnect marks a node as online again after a sleep or network outage, and returns the node's leases that are still valid.

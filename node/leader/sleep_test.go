@@ -36,7 +36,7 @@ func TestAnnouncedStopLastsUntilTheNodeRegisters(t *testing.T) {
 			o.log.Read(func(s *fsm.State) { stopped = s.Nodes.Get("b").Stopped() })
 			return stopped
 		}
-		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
+		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Stops: true}, &transport.Ack{})
 		if !isStopped() {
 			t.Error("the ledger does not know of the stop, so the next leader would not")
 		}
@@ -54,17 +54,5 @@ func TestAnnouncedStopLastsUntilTheNodeRegisters(t *testing.T) {
 		if isStopped() {
 			t.Error("a later silence counts as a stop")
 		}
-	})
-}
-
-func TestAnnouncedStopIsRecordedBesideTheReleaseBefore(t *testing.T) {
-	lead(t, func(o *office) {
-		o.hasOldMember("nas", task.OldestLevel, task.OldestRelease)
-		o.call("b", transport.MethodSleep, &transport.SleepRequest{Incarnation: 1, Vote: true, Stops: true}, &transport.Ack{})
-		o.log.Read(func(s *fsm.State) {
-			if n := s.Nodes.Get("b"); n.Online || !n.Stopped() {
-				t.Errorf("it is online: %t, with the reason %q", n.Online, n.Reason)
-			}
-		})
 	})
 }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"net/url"
@@ -73,11 +72,6 @@ func jobList(v *visit) any {
 		query.Del("state")
 	}
 	jobs := v.listJobs(query)
-	if d.Query != "" && errors.Is(v.err, task.ErrInvalid) { // a leader before 0.14.0 knows only q, which finds less
-		v.err = nil
-		filter, query = searchAsQ(filter), searchAsQ(query)
-		jobs = v.listJobs(query)
-	}
 	d.count(&jobs.JobList, filter)
 	if d.ShowsFailedShards() {
 		v.Title = "Failed tasks"

@@ -207,7 +207,7 @@ func zipName(r *result, taken map[string]bool) string {
 func withoutBackslashes(name string) string { return strings.ReplaceAll(name, `\`, "_") }
 
 // readSmall returns the contents of the small files among some results, from one request. A file that it leaves out needs a request of its
-// own, which explains a failure. It leaves out all for a viewer, and on a node of release 0.13.0.
+// own, which explains a failure. It leaves out all for a viewer.
 func (v *visit) readSmall(results []*result) map[task.Sum][]byte {
 	var body apitype.FilesBody
 	for _, r := range results {

@@ -229,10 +229,6 @@ func TestASecondClickOnRunAgainReachesTheLedger(t *testing.T) {
 	onlyChange[apitype.RetryBody](t, started, "/v1/jobs/jtask/retry")
 }
 
-func TestRunAgainWarnsIfTheLeaderDoesNotCountEarlierVersions(t *testing.T) {
-	mustContain(t, post(site(&fakeAPI{role: "operator"}), "/jobs/jtask/main/1/again", nil).Body.String(), "may replace the results")
-}
-
 func TestRunAgainSaysThatWrittenFilesGo(t *testing.T) {
 	api := rewriting(`"has_results": true`, `"written": {"files": 1}`)
 	mustContain(t, post(site(api), "/jobs/jtask/main/1/again", nil).Body.String(), "the new attempt deletes or replaces them")

@@ -71,7 +71,7 @@ func firstMessage(current *controlConn) message {
 	if current != nil {
 		return message{Kind: kindPortTest}
 	}
-	return message{Kind: kindControl, WantsChanges: true}
+	return message{Kind: kindControl}
 }
 
 // dial opens a connection. It calls the port blocked only if the member answers on a detour before and after the dial that fails.

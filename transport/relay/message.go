@@ -42,8 +42,6 @@ type message struct {
 	Members []task.NodeID `codec:"Lines,omitempty"` // the members to which the sender can relay
 	Closed  []task.NodeID `codec:",omitempty"`      // those of Members that the sender cannot dial
 	Ended   []task.NodeID `codec:",omitempty"`      // the members to which the sender can no longer relay
-
-	WantsChanges bool `codec:",omitempty"` // always true: 0.13.0 sends kindChanges only if it is set
 }
 
 func (m message) write(w io.Writer) error {

@@ -92,9 +92,6 @@ func readDead(ctx context.Context, c *command.Call, filter url.Values) (list *ap
 	if err != nil || isChosen || !c.Screen.MayFold() || len(list.Items) <= longList {
 		return list, false, err
 	}
-	mixed, err := c.API.Try(ctx, newest.Set("turns", "1").Set("limit", strconv.Itoa(longList)))
-	if err != nil { // the leader is older
-		return list, false, nil
-	}
-	return mixed, true, nil
+	list, err = c.API.Read(ctx, newest.Set("turns", "1").Set("limit", strconv.Itoa(longList)))
+	return list, true, err
 }

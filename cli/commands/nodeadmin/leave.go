@@ -72,7 +72,7 @@ func checkLeave(ctx context.Context, c *command.Call) error {
 	if errors.Is(err, task.ErrConflict) || errors.Is(err, task.ErrNoLeader) || ctx.Err() != nil {
 		return err
 	}
-	return nil // a node of 0.13.0 refuses the field, and a sick one must be able to leave
+	return nil // a sick node must be able to leave
 }
 
 // originOf returns how the local member has come to this machine. It is "" if the member has always run here, or does not say.

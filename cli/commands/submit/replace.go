@@ -59,8 +59,7 @@ func checkOwner(s *apitype.ScheduleView, mayReplace bool) error {
 	return nil
 }
 
-// Consent returns the query of a request that changes a schedule. It is empty unless the node asks for it, because a node of 0.13.0 would
-// refuse the parameter.
+// Consent returns the query of a request that changes a schedule. The node changes the schedule of another account only with it.
 func Consent(isColleagues bool) url.Values {
 	if !isColleagues {
 		return url.Values{}

@@ -17,11 +17,20 @@ import (
 	"lanjobs/cli/tests/repo"
 )
 
+// droppedMessageFields maps a part of a captured line to that part without a field which the newest release sends, but does not read. Only a
+// message itself can lose a field: the types of package wire inside it are encoded by position. Empty this list at each release.
+var droppedMessageFields = strings.NewReplacer(
+	"Unregistered Yield Level Limits", "Unregistered Yield Limits",
+	"Home Inputs Level Checkpoint", "Home Inputs Checkpoint",
+	"Ended WantsChanges", "Ended",
+)
+
 // A message, and each type inside it, may only gain fields at its end.
 func TestMessagesOfReleasesStay(t *testing.T) {
 	today := messagesOf(t, repo.Root)
 	harness.EachCommit(t, harness.Mixing(t), func(t *testing.T, commit string) {
 		for _, message := range capturedLines(t, commit, "messages.txt") {
+			message = droppedMessageFields.Replace(message)
 			if !slices.ContainsFunc(today, func(m string) bool { return strings.HasPrefix(m+" ", message+" ") }) {
 				t.Errorf("no type that nodes send begins with the fields %s any more. Add fields at the end, and keep a renamed one's name in a codec tag", message)
 			}

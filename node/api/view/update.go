@@ -77,11 +77,6 @@ func (v *View) lengthenedTexts(j *fsm.Job, limits task.TimeLimits, attempts []fs
 	mayHaveTimedOut := func(a fsm.RunningAttempt) bool { // in a batch, the timeout starts again with each item
 		return hasLongerTimeout(a) && !j.Batched(stage) && ran(a) >= a.Before.Timeout
 	}
-	outlivedUpgrade := func(a fsm.RunningAttempt) bool { // its guard is then that of the earlier version
-		age := v.Clock.Sub(j.Shard(stage, a.Shard).Granted)
-		upgrade := &v.Cluster.Upgrade
-		return upgrade.Version != "" && upgrade.Since > v.Wall-int64(age)
-	}
 	left, hasDeadline := j.TimeToDeadline(v.Uptime)
 	meetsDeadline := func(a fsm.RunningAttempt) bool {
 		return hasDeadline && (a.After.Timeout == 0 || a.After.Timeout-ran(a) > left)
@@ -90,7 +85,6 @@ func (v *View) lengthenedTexts(j *fsm.Job, limits task.TimeLimits, attempts []fs
 	say(which(hasLongerStall), "What runs now (%s) gets %s.", limitText("stall_timeout", limits.StallTimeout))
 	say(which(mayStall), "What runs now (%s) still stops after %s without output, progress or a checkpoint (stall_timeout).", duration.Format(limits.StallTimeout))
 	say(which(isAway), "The machine of %s does not answer. The old limit holds there until it is back.")
-	say(which(outlivedUpgrade), "The last upgrade came after the start of %s. What began under lanjobs 0.11.0 or earlier keeps its old limit.")
 	say(which(mayHaveTimedOut), "The old timeout of %s may have passed already. A task that was told to stop is not saved.")
 	say(which(meetsDeadline), "The job's deadline comes first: it stops %s in %s.", duration.Long(left.Seconds()))
 	return texts

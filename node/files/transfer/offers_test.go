@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/runner/workspace"
 	"lanjobs/transport"
@@ -44,24 +42,16 @@ func TestSmallOriginalNeedsNoDownload(t *testing.T) {
 	for name, c := range map[string]struct {
 		size      int
 		rate      int64
-		isOldHome bool
 		downloads int64
 	}{
 		"empty":           {size: 0},
 		"small":           {size: smallInput},
 		"larger":          {size: smallInput + 1, downloads: 1},
 		"limited uploads": {size: 100, rate: rate, downloads: 1},
-		"home of 0.13.0":  {size: 100, isOldHome: true, downloads: 1},
 	} {
 		onLAN(t, "ab", func(t *testing.T, l *lan) {
 			home := l.machines["a"]
 			home.cluster.Rate = c.rate
-			if c.isOldHome {
-				l.net.Serve("a", transport.HandlerFunc(func(ctx context.Context, from task.NodeID, method transport.Method, body []byte) (any, error) {
-					reply, err := home.ServeCall(ctx, from, method, body)
-					return reply.(*transport.OriginalReply).OriginalVersion, err
-				}))
-			}
 			path, date := l.offer(), time.Date(2019, 7, 1, 12, 0, 0, 0, time.UTC)
 			check(t, errors.Join(os.Truncate(path, int64(c.size)), os.Chtimes(path, date, date)))
 			w := &workspace.Workspace{Dir: t.TempDir()}
@@ -74,14 +64,5 @@ func TestSmallOriginalNeedsNoDownload(t *testing.T) {
 				t.Errorf("%s: got %d bytes of %v in %d downloads, measured as %+v", name, len(got), info.ModTime(), l.dials.Load(), w.Fetched)
 			}
 		})
-	}
-}
-
-func TestReplyAboutAnOriginalSuitsOlderMachines(t *testing.T) {
-	message, err := transport.Encode(&transport.OriginalReply{Size: 1, Modified: 2, Content: []byte("x")})
-	check(t, err)
-	var old struct{ Size, Modified int64 }
-	if err := transport.Decode(message, &old); err != nil || old.Size != 1 || old.Modified != 2 {
-		t.Errorf("got %+v, want 1 and 2: %v", old, err)
 	}
 }

@@ -76,23 +76,18 @@ func TestOnlyShardsWithSmallAndQuickFilesArePrefetched(t *testing.T) {
 		input, result int64
 		common        int // files of one byte
 		usage         task.Usage
-		isOld         bool
 		want          int
 	}{
-		"small":           {want: full},
-		"large input":     {input: fsm.SmallFiles, want: 4},
-		"many inputs":     {common: 100, want: 4},
-		"large result":    {result: fsm.SmallFiles, want: 4},
-		"distant inputs":  {usage: task.Usage{Fetch: task.Transfer{Took: 30}}, want: 4 + 12},
-		"slow copies":     {usage: task.Usage{Save: task.Transfer{Took: 600}}, want: 4},
-		"earlier release": {isOld: true, want: 4},
+		"small":          {want: full},
+		"large input":    {input: fsm.SmallFiles, want: 4},
+		"many inputs":    {common: 100, want: 4},
+		"large result":   {result: fsm.SmallFiles, want: 4},
+		"distant inputs": {usage: task.Usage{Fetch: task.Transfer{Took: 30}}, want: 4 + 12},
+		"slow copies":    {usage: task.Usage{Save: task.Transfer{Took: 600}}, want: 4},
 	} {
 		b := newBoard(t, task.Map([]string{"a", "b"}, func(id string) task.NodeInfo {
 			n := plantest.Node(id)
 			n.Level = fsm.Level
-			if c.isOld {
-				n.Level = task.OldestLevel
-			}
 			return n
 		})...)
 		st := plantest.Stage("s", 3000, 5000)

@@ -28,9 +28,8 @@ type rejoinScene struct {
 	state   *fsm.State
 	leader  *admission.Admission
 
-	isOldLeader bool // it does not know RejoinRequest.KeepOldID
-	commits     int
-	cutAfter    int // the number of the commit after which the call gets no answer
+	commits  int
+	cutAfter int // the number of the commit after which the call gets no answer
 }
 
 func newRejoinScene(t *testing.T) *rejoinScene {
@@ -70,9 +69,7 @@ func (s *rejoinScene) Propose(_ context.Context, c fsm.Command) (fsm.Result, err
 func (s *rejoinScene) start(want error) {
 	s.t.Helper()
 	err := replaceIdentity(s.dataDir, s.old, transport.RejoinRequest{}, func(q *transport.RejoinRequest) (*join.Reply, error) {
-		received := *q
-		received.KeepOldID = q.KeepOldID && !s.isOldLeader
-		return s.leader.Rejoin(s.t.Context(), s.old.NodeID, &received)
+		return s.leader.Rejoin(s.t.Context(), s.old.NodeID, q)
 	})
 	if !errors.Is(err, want) {
 		s.t.Fatalf("the rejoin ends with %v, want %v", err, want)
@@ -126,13 +123,6 @@ func TestRejoinContinuesAfterAnyLostAnswer(t *testing.T) {
 			s.mustHaveRejoined()
 		})
 	}
-}
-
-func TestRejoinUnderALeaderThatTakesOneStep(t *testing.T) {
-	s := newRejoinScene(t)
-	s.isOldLeader = true
-	s.start(nil)
-	s.mustHaveRejoined()
 }
 
 func TestRemovedMachineDoesNotRejoin(t *testing.T) {

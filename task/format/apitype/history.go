@@ -15,7 +15,7 @@ type History struct {
 	Queues      map[string]HistorySeries      `json:"queues"` // the queues that had activity, by name
 	Nodes       map[task.NodeID]HistorySeries `json:"nodes"`  // the machines that had activity, by id
 	// Since is the time from which Done and Failed count every attempt. It is later than Start if the member has started since, and
-	// earlier if the member has learnt of older attempts late. An older node leaves it out.
+	// earlier if the member has learnt of older attempts late.
 	Since *time.Time `json:"since,omitempty"`
 }
 

@@ -15,10 +15,4 @@ func Replaces(next, old string) bool { return next != old && Valid(next) && Comp
 
 // HighestLevelAfter returns the highest feature level of a program that a node of a level accepts in an upgrade. A version mixes with the
 // release before it, and each release raises the level by one at most.
-func HighestLevelAfter(level int) int {
-	const unused = 15 // skipped, because 0.12.0 would accept it
-	if level+1 == unused {
-		return unused + 1
-	}
-	return level + 1
-}
+func HighestLevelAfter(level int) int { return level + 1 }

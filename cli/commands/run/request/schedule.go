@@ -117,8 +117,6 @@ func (r *Request) runFlags(machine string) (run []task.KV) {
 	for _, f := range persistentFlags(r.invocation.resolvedFlags()) {
 		switch key := setKey(f); {
 		case isScheduleFlag(f.Name), isWithin(key, "schedule"):
-		case f.Name == "anywhere" && r.Place.Anywhere: // a node of 0.13.0 knows only this spelling
-			run = append(run, task.KV{Name: "workdir"})
 		case key == "placement" && mayGetMachine: // as a whole it cannot be used with --on
 			run = append(run, r.flattenSet(key)...)
 		default:
