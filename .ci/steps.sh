@@ -2,13 +2,15 @@
 # The steps of .ci/run. A step is a function that ends at its first failure. It runs tests with make or "$GO", which is cli/tests/strictgo.
 # $work is a temporary folder, and $conda_bin holds the step's programs from conda-forge.
 
-every_change=(readme scripts test test-slow e2e sim lint e2e-alone wine race-build vet-cross race-short chaos interruptions combinations programs ffmpeg)
+every_change=(readme scripts test test-slow e2e e2e-alone chaos interruptions combinations programs ffmpeg wine race-short lint compile vet-cross sim)
 before_release=(vm test-all race race-clusters race-hundred mutants wine-units wine-all sim-all fuzz cross e2e-all ffmpeg-all arm blender nas chaos-mutants interruptions-all combinations-all real-programs other-tools)
 with_internet=(vulnerabilities)
 
-# These steps run in the background during the named ones that follow them. They wait more than they work, or use only one CPU.
-# Do not add e2e-alone, chaos or vm. Their nodes have the default timeouts, so a wait for a CPU causes an election or a missed hand-over.
-declare -A beside=([install]=readme [e2e]='sim lint' [wine]='race-build vet-cross')
+# The steps of a lane run one after the other. A step that is not named here is in the lane main.
+#   early  while the packages are installed
+#   alone  next, with nothing beside them. The step test lends the build cache to another user
+#   idle   beside main, on the CPU time that main leaves. They may get little for minutes, so they must not depend on the real clock
+declare -A lane=([readme]=early [scripts]=alone [test]=alone [lint]=idle [compile]=idle [vet-cross]=idle [sim]=idle)
 
 for_network='git iproute2 nftables util-linux e2fsprogs procps'
 for_tasks='curl python3 procps util-linux podman runc busybox-static'
@@ -23,7 +25,7 @@ declare -A debian=(
 	[e2e]=$for_e2e
 	[e2e-alone]=$for_e2e
 	[wine]="$for_wine ffmpeg"
-	[race-build]='gcc libc6-dev'
+	[compile]='gcc libc6-dev'
 	[race-short]="$for_test gcc libc6-dev"
 	[chaos]=$for_network
 	[interruptions]=$for_interruptions
@@ -55,10 +57,10 @@ declare -A conda=([scripts]="actionlint ruff $biome" [e2e]=nodejs=26 [programs]=
 first_seed() { echo $((0x$(git rev-parse 'HEAD^{tree}' | cut -c1-4) * 30)); }
 
 # e2e FLAGS runs the tests with real processes. They wait more than they work, so more of them than there are CPUs run side by side.
-e2e() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM|AtDefaultTempo$' "$@"; }
+e2e() { "$GO" test -tags e2e ./cli/tests/e2e -timeout 40m -parallel 8 -skip '^TestARM|AtDefaultTempo$' "$@"; }
 
 # e2e_alone runs the tests that e2e leaves out, because their nodes have the default timeouts.
-e2e_alone() { "$GO" test -vet=off -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$'; }
+e2e_alone() { "$GO" test -tags e2e ./cli/tests/e2e -timeout 40m -parallel 1 -run 'AtDefaultTempo$'; }
 
 # other_e2e runs the tests that have the tag e2e in any other package, so that a new one cannot be forgotten.
 other_e2e() {
@@ -67,11 +69,11 @@ other_e2e() {
 	mapfile -t packages < <(dirname "${files[@]/#/./}" | sort -u)
 	names=$(sed -n 's/^func \(Test.*\)(.*testing\.T).*/^\1$/p' "${files[@]}" | paste -sd '|')
 	(cd "$work" && PATH=$conda_bin:$PATH npm pack --silent axe-core@4.14.2 && tar xzf axe-core-*.tgz package/axe.min.js)
-	LANJOBS_AXE=$work/package/axe.min.js "$GO" test -vet=off -tags e2e -p 1 "${packages[@]}" -run "$names"
+	LANJOBS_AXE=$work/package/axe.min.js "$GO" test -tags e2e -p 1 "${packages[@]}" -run "$names"
 }
 
 step-lint() { # gofmt, vet and staticcheck
-	nice make lint-native
+	make lint-native
 }
 
 step-vulnerabilities() { # govulncheck, with the Go project's database
@@ -87,20 +89,32 @@ step-scripts() { # actionlint, shellcheck, ruff, and the format of CSS and JavaS
 	make lint-web BIOME="$conda_bin/biome"
 }
 
-step-test() { # the README's make test, without root, and with only Go, make and the basic Unix tools
-	local home=$work/user
-	bash .ci/plain-user.sh "$home" env GO="$GO" STRICTGO_STEP=test STRICTGO_SKIPS=.ci/skips.txt STRICTGO_PASSED="$home/passed" make test
-	cp "$home/passed" "$STRICTGO_PASSED"
-}
-
-step-test-slow() { # make test-slow, with a Mac's long and linked TMPDIR, Ubuntu's umask, and a space in the path
-	local folder=var/folders/zz/zyxvpxvq6csfxvn_n0000000000000/T checkout="$work/My Projects/lanjobs"
-	mkdir -p "$work/private/$folder" "$checkout"
-	ln -sfn private/var "$work/var"
+# unusual_places FOLDER fills a new folder with a copy of the checkout that has a space in its path, and with a Mac's long and linked
+# TMPDIR. It sets Ubuntu's umask, and goes to the copy.
+unusual_places() {
+	local temporary=var/folders/zz/zyxvpxvq6csfxvn_n00000000/T checkout="$1/My Projects/lanjobs"
+	mkdir -p "$1/private/$temporary" "$checkout"
+	ln -s private/var "$1/var"
 	umask 002
 	cp -R . "$checkout"
 	chmod -R g+w "$checkout"
-	TMPDIR=$work/$folder/ make -C "$checkout" test-slow
+	export TMPDIR=$1/$temporary/
+	cd "$checkout" || return
+}
+
+step-test() { # the README's make test, without root, with only Go, make and the basic Unix tools, and in unusual places
+	local home=$work/user
+	unusual_places "$home"
+	bash .ci/plain-user.sh "$home" env GO="$GO" STRICTGO_STEP=test STRICTGO_SKIPS=.ci/skips.txt STRICTGO_PASSED="$home/passed" \
+		STRICTGO_REST="$home/rest" make test
+	cp "$home/passed" "$STRICTGO_PASSED"
+	cp "$home/rest" "$work/rest"
+}
+
+step-test-slow() { # make test-slow, in unusual places; after the step test, only the tests that it has not played in full
+	[ ! -e "$work/rest" ] || export STRICTGO_ONLY=$work/rest
+	unusual_places "$work/root"
+	make test-slow
 }
 
 step-readme() { # the README's first job
@@ -120,7 +134,7 @@ step-e2e-alone() { # real nodes with the default timeouts: failovers, slow links
 
 step-sim() { # three new seeds of the clusters and of the lease model, in virtual time
 	echo "to repeat: make sim SEEDS=3 FIRST=$(first_seed)"
-	nice make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED='./node/clustertest ./node/worker' \
+	make sim SEEDS=3 FIRST="$(first_seed)" SIMULATED='./node/clustertest ./node/worker' \
 		RUN='Night|Storms|AnyOrder|RandomMoment|Linearizable|LastMachineAwake|LoseTheirVotes|HouseholdsFind|ModelHasOne'
 }
 
@@ -128,10 +142,11 @@ step-wine() { # the Windows program under Wine
 	.ci/windows.sh
 }
 
-step-race-build() { # compiles for race-short, while Wine waits
+step-compile() { # compiles for wine and race-short, while other steps wait
 	local packages
+	GOOS=windows GOARCH=amd64 go list -deps -export . >/dev/null
 	mapfile -t packages < <(.ci/concurrent.sh)
-	CGO_ENABLED=1 nice go list -race -deps -test -export "${packages[@]}" >/dev/null # unlike go build, it takes packages that have only tests
+	CGO_ENABLED=1 go list -race -deps -test -export "${packages[@]}" >/dev/null # unlike go build, it takes packages that have only tests
 }
 
 step-race-short() { # the race detector, with the short tests of each package that has goroutines
@@ -153,20 +168,20 @@ step-combinations() { # 60 seeds of a kind of job with up to three actions of it
 }
 
 step-vet-cross() { # vet for macOS and Windows
-	nice make vet-cross
+	make vet-cross
 }
 
 step-programs() { # real ntfy, Exim, PowerShell and promtool, and a user without root
 	PATH=$PATH:$conda_bin
 	promtool check rules cli/topics/prometheus-rules.yaml
-	"$GO" test -vet=off ./node/monitor/notify ./node/monitor/observe ./task/runner/preflight ./cli/commands/run/request ./cli/tests/rules -run 'TestReal|TestPromtool|TestPowerShell'
+	"$GO" test ./node/monitor/notify ./node/monitor/observe ./task/runner/preflight ./cli/commands/run/request ./cli/tests/rules -run 'TestReal|TestPromtool|TestPowerShell'
 	e2e -run TestPowerShell
-	"$GO" test -vet=off -exec 'setpriv --reuid=65534 --regid=65534 --clear-groups' ./task/runner/preflight -run OnlyRootMayEnter
+	"$GO" test -exec 'setpriv --reuid=65534 --regid=65534 --clear-groups' ./task/runner/preflight -run OnlyRootMayEnter
 }
 
 step-ffmpeg() { # two versions of ffmpeg in one job, with a few videos, and the captured folders of videos
 	LANJOBS_TESTS=medium LANJOBS_OTHER_FFMPEG=$conda_bin e2e -run FromTwoVersionsOfFFmpeg -parallel 2
-	"$GO" test -vet=off ./cli/tests/compat -run TestSyncedFoldersOfReleasesStayDone
+	"$GO" test ./cli/tests/compat -run TestSyncedFoldersOfReleasesStayDone
 }
 
 step-cross() { # builds for every supported system
@@ -252,7 +267,7 @@ step-combinations-all() { # each kind of job with each action, and 600 seeds of 
 }
 
 step-vm-names() { # the names of the steps of vm
-	"$GO" test -C cli/tests/vm -vet=off -tags e2e -run TestEachStepHasItsOwnName -v
+	"$GO" test -C cli/tests/vm -tags e2e -run TestEachStepHasItsOwnName -v
 }
 
 step-vm() { # real Debian machines under qemu, each step on one system

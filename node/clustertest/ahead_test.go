@@ -90,7 +90,7 @@ func TestShardsDoNotWaitBehindSlowOnes(t *testing.T) {
 // The oracle checks "one holder per shard" (docs/internals/laws.md) meanwhile.
 func TestStormsLoseNoShortShard(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(2)) {
+	for seed := range int64(tier.Seeds(t, 2)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

@@ -119,7 +119,7 @@ func TestNoMessageIsLostWithItsLeader(t *testing.T) {
 // Two leaders die at random moments between the failure of a job and the end of its message. Some are cut off first.
 func TestNoMessageIsLostAtARandomMoment(t *testing.T) {
 	tier.Medium(t)
-	for seed := range int64(tier.Seeds(6)) {
+	for seed := range int64(tier.Seeds(t, 6)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

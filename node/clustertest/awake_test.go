@@ -22,7 +22,7 @@ type evening struct {
 }
 
 func nights(t *testing.T, f func(e *evening)) {
-	for seed := range int64(max(tier.Seeds(12)/3, 1)) {
+	for seed := range int64(max(tier.Seeds(t, 12)/3, 1)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

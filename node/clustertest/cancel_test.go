@@ -13,7 +13,7 @@ import (
 
 // Tasks are cancelled while machines crash, sleep and lose their network. The oracle checks that none runs twice at once.
 func TestStormsStartNoCancelledTask(t *testing.T) {
-	for seed := range int64(tier.Seeds(2)) {
+	for seed := range int64(tier.Seeds(t, 2)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

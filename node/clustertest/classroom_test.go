@@ -38,7 +38,7 @@ const slowHandshake = 10 * time.Millisecond
 
 // inClassrooms calls play for each seed with a classroom that has one machine. With many seeds it plays fewer than other tests, because TLS takes real time.
 func inClassrooms(t *testing.T, play func(r *classroom)) {
-	for seed := range int64(max(tier.Seeds(1)/50, 1)) {
+	for seed := range int64(max(tier.Seeds(t, 1)/50, 1)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

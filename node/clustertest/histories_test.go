@@ -371,7 +371,7 @@ func TestRestoredStandByWaitsForASilentMachine(t *testing.T) {
 
 func eachHousehold(t *testing.T, seeds int, play func(f *fate)) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(seeds)) {
+	for seed := range int64(tier.Seeds(t, seeds)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

@@ -74,7 +74,7 @@ func (o *oracle) worksOn(p *process, position int64) {
 // See "each item counts once" in docs/internals/laws.md.
 func TestStormsLoseNoItem(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(4)) {
+	for seed := range int64(tier.Seeds(t, 4)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

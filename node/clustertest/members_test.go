@@ -305,7 +305,7 @@ func (m *machine) changes() (n int) {
 // The cluster keeps a leader, loses no job, and changes its voters only as often as needed.
 func TestMembersChangeInAnyOrder(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(8)) {
+	for seed := range int64(tier.Seeds(t, 8)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

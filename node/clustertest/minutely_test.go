@@ -21,7 +21,7 @@ type absence struct{ from, until time.Time }
 // machine. No run is missed while the NAS is up, and none starts again unless the NAS itself has interrupted it.
 func TestNoRunIsMissedWhileTheChosenMachineIsUp(t *testing.T) {
 	tier.Medium(t)
-	for seed := range int64(tier.Seeds(4)) {
+	for seed := range int64(tier.Seeds(t, 4)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

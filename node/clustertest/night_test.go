@@ -159,7 +159,7 @@ func (h *household) wantEachRunOnce(name string, every time.Duration, since, unt
 // A night is an hour long here, and has about as many wakings as a real one.
 func TestMacsSleepThroughTheNight(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(2)) {
+	for seed := range int64(tier.Seeds(t, 2)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

@@ -50,7 +50,7 @@ func (c *cluster) mustStartOnce(id task.JobID) (failed int) {
 }
 
 func TestStormsStartNoTaskTwice(t *testing.T) {
-	for seed := range int64(tier.Seeds(4)) {
+	for seed := range int64(tier.Seeds(t, 4)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

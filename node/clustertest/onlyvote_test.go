@@ -48,7 +48,7 @@ func (r *resident) shutDown() {
 // Machines shut down in any order, sleep, and leave without notice. Whenever the chosen machine is there, the cluster takes changes.
 func TestHouseholdsWorkWhileTheChosenMachineIsOn(t *testing.T) {
 	tier.Slow(t)
-	for seed := range int64(tier.Seeds(4)) {
+	for seed := range int64(tier.Seeds(t, 4)) {
 		seed += tier.FirstSeed()
 		t.Run(strconv.FormatInt(seed, 10), func(t *testing.T) {
 			t.Parallel()

@@ -318,7 +318,7 @@ func TestTheOverviewIsTrueThroughFaults(t *testing.T) {
 		stopsBeforeHandOver    = 500464
 	)
 	seeds := []int64{diesDuringAnotherAlert, stopsBeforeHandOver}
-	for i := range tier.Seeds(8) {
+	for i := range tier.Seeds(t, 8) {
 		seeds = append(seeds, tier.FirstSeed()+int64(i))
 	}
 	for _, seed := range seeds {

@@ -116,7 +116,7 @@ func (c *cluster) replace(m *machine) {
 func TestStorms(t *testing.T) {
 	var mu sync.Mutex
 	var all tally
-	n := tier.Seeds(8)
+	n := tier.Seeds(t, 8)
 	t.Run("seeds", func(t *testing.T) {
 		for seed := range int64(n) {
 			seed += tier.FirstSeed()

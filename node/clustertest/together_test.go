@@ -189,7 +189,7 @@ func TestHouseholdsFindEachOther(t *testing.T) {
 		elevenLoseTheirVoter        = 500412
 	)
 	seeds := []int64{hearsOfNewcomerBeforeDetour, elevenLoseTheirVoter}
-	for i := range tier.Seeds(6) {
+	for i := range tier.Seeds(t, 6) {
 		seeds = append(seeds, tier.FirstSeed()+int64(i))
 	}
 	for _, seed := range seeds {

@@ -150,7 +150,7 @@ func (p *process) read(key int) (uint64, error) {
 func TestConditionalWritesAreLinearizable(t *testing.T) {
 	tier.Slow(t)
 	var repeats, unknown, conflicts, writes int
-	n := max(tier.Seeds(24)/4, 6)
+	n := max(tier.Seeds(t, 24)/4, 6)
 	for seed := range int64(n) {
 		seed += tier.FirstSeed()
 		w := &writers{rand: rand.New(rand.NewSource(seed))}

@@ -15,7 +15,7 @@ import (
 
 // Three people fill a cluster for a week, while machines come and go and the leader changes. The oracle judges every grant.
 func TestBusyWeeksRunTheRightJobNext(t *testing.T) {
-	for i := range tier.Seeds(12) {
+	for i := range tier.Seeds(t, 12) {
 		seed := uint64(tier.FirstSeed()) + uint64(i)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			playWeek(t, seed, singleTask, singleTask, taskList, pipeline, backup).report(t)

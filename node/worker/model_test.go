@@ -42,7 +42,7 @@ type modelTally struct{ starts, renewedFirst, expired, saves, stale int }
 
 func TestModelHasOneHolderPerShard(t *testing.T) {
 	first := uint64(max(tier.FirstSeed(), 1))
-	n := uint64(tier.Seeds(24))
+	n := uint64(tier.Seeds(t, 24))
 	var seen modelTally
 	for seed := first; seed < first+n; seed++ {
 		if faults := runModel(t, seed, modelOptions{guard: seed%3 == 0}, &seen); len(faults) > 0 {

@@ -21,7 +21,7 @@ func TestLawsHoldOnADiskThatIgnoresCase(t *testing.T) {
 	disk := mountExFAT(t)
 	for name, play := range map[string]func(*story){"results": (*story).playForResults, "losses": (*story).playForLosses, "moves": (*story).playMoves} {
 		t.Run(name, func(t *testing.T) {
-			for seed := range tier.Seeds(30) { // one at a time, because the kernel keeps the names that are in use
+			for seed := range tier.Seeds(t, 30) { // one at a time, because the kernel keeps the names that are in use
 				t.Run(fmt.Sprint(seed), func(t *testing.T) {
 					s := newStory(t, seed, disk)
 					s.afterChange = func() { s.must(forgetNames(disk)) }

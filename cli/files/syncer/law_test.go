@@ -29,7 +29,7 @@ func TestMovingRunsNothingAndRefusesNothing(t *testing.T) {
 }
 
 func TestUpToDateIsSaidOnlyOfWholeResults(t *testing.T) {
-	for seed := range tier.Seeds(20) {
+	for seed := range tier.Seeds(t, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			newStory(t, seed*int(layouts)+int(apart), t.TempDir()).playForDoubts()
@@ -38,7 +38,7 @@ func TestUpToDateIsSaidOnlyOfWholeResults(t *testing.T) {
 }
 
 func eachStory(t *testing.T, play func(*story)) {
-	for seed := range tier.Seeds(60) {
+	for seed := range tier.Seeds(t, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			play(newStory(t, seed, t.TempDir()))

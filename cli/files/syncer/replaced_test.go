@@ -292,7 +292,7 @@ func (h *commonFolder) step() {
 
 func TestLineExpiresOnlyItsOwnFiles(t *testing.T) {
 	tier.Medium(t)
-	for seed := range tier.Seeds(12) {
+	for seed := range tier.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			h := newCommonFolder(t, seed)

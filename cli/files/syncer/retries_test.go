@@ -440,7 +440,7 @@ func TestNotesOfJobsAreBounded(t *testing.T) {
 
 // Tasks are retried between and during runs, some of which are interrupted.
 func TestOneMoreRunHasTheLatestSuccessOfEachRow(t *testing.T) {
-	for seed := range tier.Seeds(12) {
+	for seed := range tier.Seeds(t, 12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			s := newSweep(t, seed, []string{"%.out"}[:seed%2]...)

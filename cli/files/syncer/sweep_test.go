@@ -287,7 +287,7 @@ func (s *sweep) troubledRuns(n int, check func(change func())) {
 }
 
 func eachSweep(t *testing.T, play func(*sweep)) {
-	for seed := range tier.Seeds(16) {
+	for seed := range tier.Seeds(t, 16) {
 		t.Run(fmt.Sprint("rows/", seed), func(t *testing.T) {
 			t.Parallel()
 			s := newSweep(t, seed, []string{"%.out"}[:seed%2]...)

@@ -157,7 +157,7 @@ func TestProcAttachedIsTheCommand(t *testing.T) {
 	t.Parallel()
 	l := harness.NewLab(t)
 	l.Found("a")
-	for seed := range max(programKinds, tier.Seeds(2*programKinds)) {
+	for seed := range max(programKinds, tier.Seeds(t, 2*programKinds)) {
 		p := randomProgram(seed)
 		want := observe(t, l, p, nil)
 		got := observe(t, l, p, []string{l.Exe, "run", "--attach", "--"})

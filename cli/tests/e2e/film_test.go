@@ -38,7 +38,7 @@ func (s source) line() []string {
 
 // chosenSources returns all sources, or below the tier slow one for each of the beginnings of a name.
 func chosenSources(t *testing.T, short ...string) (chosen []source) {
-	if tier.PlaysSlow() {
+	if tier.PlaysSlow(t) {
 		return sources
 	}
 	for _, name := range short {

@@ -62,7 +62,7 @@ func TestProcVideoRefusesAHoleInEachContainer(t *testing.T) {
 			spoil V/zeros-%[3]s.* zeros 45 70; spoil V/garbage-%[3]s.* garbage 45 70; spoil V/end-%[3]s.* zeros 85 100
 			`, options, kind, strings.ReplaceAll(kind, ".", "-"))
 	}
-	if !tier.PlaysSlow() {
+	if !tier.PlaysSlow(t) {
 		script += "rm V/garbage-*\n"
 	}
 	d := filmDesk(t, source{in: "V", script: script})
@@ -121,7 +121,7 @@ func TestProcVideoInPartsConvertsAHoleOnlyIfAllowed(t *testing.T) {
 		{"wmv", "nothing 91 100"},
 		{"flv", "nothing 40 70"},
 	}
-	if !tier.PlaysSlow() {
+	if !tier.PlaysSlow(t) {
 		cases = cases[:3]
 	}
 	for _, c := range cases {
@@ -150,13 +150,13 @@ func TestProcVideoTakesNoPauseOrPaddingForDamage(t *testing.T) {
 		ff $(pic 5) -q:v 3 glitch.ts; spoil glitch.ts nothing 50 50.2 188
 		ff $(pic 2) -c:v mpeg4 -q:v 1 -g 1 frame.mp4; spoil frame.mp4 zeros 51 51.2
 		`
-	if tier.PlaysSlow() {
+	if tier.PlaysSlow(t) {
 		script += `for kind in mp4 webm mpg wmv flv; do ff $(pic 3) $pause pause-$kind.$kind; done
 			for kind in ts vob avi mkv; do ff $(pic 1) padded-$kind.$kind; truncate -s +512 padded-$kind.$kind; done`
 	}
 	t.Parallel()
 	ways := []bool{false, true}
-	if !tier.PlaysSlow() {
+	if !tier.PlaysSlow(t) {
 		ways = ways[:1]
 	}
 	for _, parts := range ways {

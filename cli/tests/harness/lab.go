@@ -206,11 +206,20 @@ const Patience = 2 * time.Minute
 func (l *Lab) WaitFor(limit time.Duration, what string, cond func() bool) {
 	l.T.Helper()
 	limit = max(limit, Patience)
-	for end := time.Now().Add(limit); !cond(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
+	began := time.Now()
+	for asked := began; !cond(); asked = time.Now() {
+		if time.Since(began) > limit {
 			l.T.Fatalf("not within %s: %s", limit, what)
 		}
+		time.Sleep(pollPause(time.Since(asked), time.Since(began)))
 	}
+}
+
+// pollPause returns the time between two polls. Many conditions start a program, and the polls of a dozen tests would take the CPUs
+// from their nodes. So a condition that takes time is polled less often, but only once the wait has become long.
+func pollPause(took, waited time.Duration) time.Duration {
+	const shortest, longest = 50 * time.Millisecond, 400 * time.Millisecond
+	return max(shortest, min(20*took, waited/8, longest))
 }
 
 // Command runs any program, and returns its output and exit code.

@@ -76,7 +76,7 @@ func LevelOf(t *testing.T, commit string) int {
 // newest that is too old to mix with today's program.
 func LeftOut(t *testing.T, commit string) bool {
 	isKept := commit == Newest(t) || commit == NewestBelow(t, task.OldestLevel)
-	return !tier.PlaysSlow() && !isKept
+	return !tier.PlaysSlow(t) && !isKept
 }
 
 func skipIfLeftOut(t *testing.T, commit string) {

@@ -9,18 +9,22 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/task/system/systemtest"
 	"lanjobs/task/system/systemtest/tier"
 )
 
 // fakeSteps replaces .ci/steps.sh. Its go builds a strictgo whose "finish" fails in the step lazy.
 const fakeSteps = `
-every_change=(behind good last)
-declare -A debian=() conda=() beside=([behind]=good [bad-behind]=good [endless]=bad)
+read -ra every_change <<<"$EVERY_CHANGE"
+declare -A debian=() conda=() lane=([first]=alone [behind]=idle [bad-behind]=idle [endless]=idle)
 go() { printf '#!/bin/sh\ntest $STRICTGO_STEP != lazy' >"$GO"; chmod +x "$GO"; }
 step-good() { true; }
 step-last() { true; }
 step-lazy() { true; }
-step-behind() { true; }
+step-first() { test ! -e "$work/behind.result" && test ! -e "$work/good.result"; }
+step-behind() { test "$(nice)" -ge 15 && await_result good; }
+step-patient() { await_result bad-behind; }
+await_result() { until [ -s "$work/$1.result" ]; do sleep 0.01; done; }
 step-bad() { false | cat; true; }
 step-bad-behind() { false; true; }
 step-endless() { sleep 1000; }
@@ -28,31 +32,31 @@ step-endless() { sleep 1000; }
 
 func TestCIFailsIfAnyStepFails(t *testing.T) {
 	tier.Slow(t)
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip(err)
-	}
+	systemtest.NeedPrograms(t, "bash", "setsid")
 	dir := filepath.Join(t.TempDir(), ".ci")
 	if err := errors.Join(os.CopyFS(dir, os.DirFS("../../../.ci")), os.WriteFile(dir+"/steps.sh", []byte(fakeSteps), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		args, table string
-		code        int
+		everyChange, args, table string
+		code                     int
 	}{
-		{"", "behind ok good ok last ok", 0},
-		{"behind good", "behind ok good ok", 0},
-		{"bad last", "bad FAILED last not finished", 1},
-		{"lazy", "lazy FAILED", 1},
-		{"bad-behind good", "bad-behind FAILED", 1},
-		{"bad-behind good last", "last not finished", 1},
-		{"endless bad", "endless not finished bad FAILED", 1},
-		{"good typo", `no step "typo"`, 2},
+		{"good behind first", "", "good ok behind ok first ok", 0},
+		{"bad", "behind good", "behind ok good ok", 0},
+		{"bad last", "", "bad FAILED last not finished", 1},
+		{"", "bad last", "bad FAILED last ok", 1},
+		{"lazy", "", "lazy FAILED", 1},
+		{"good bad-behind", "", "bad-behind FAILED", 1},
+		{"bad-behind patient last", "", "last not finished", 1},
+		{"endless bad", "", "endless not finished bad FAILED", 1},
+		{"", "good typo", `no step "typo"`, 2},
 	} {
 		cmd := exec.Command("bash", append([]string{dir + "/run"}, strings.Fields(c.args)...)...)
+		cmd.Env = append(os.Environ(), "EVERY_CHANGE="+c.everyChange)
 		out, _ := cmd.CombinedOutput()
 		words := regexp.MustCompile(`[\s\d]+`).ReplaceAllString(string(out), " ")
 		if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.Contains(words, c.table) {
-			t.Errorf("%q: exit %d, want %d and %q\n%s", c.args, code, c.code, c.table, out)
+			t.Errorf("%q of %q: exit %d, want %d and %q\n%s", c.args, c.everyChange, code, c.code, c.table, out)
 		}
 	}
 }

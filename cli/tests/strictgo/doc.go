@@ -7,4 +7,7 @@
 //
 // STRICTGO_SKIPS names the list of expected skips (.ci/skips.txt), STRICTGO_STEP the current step, and STRICTGO_PASSED a file in which the
 // commands of that step collect the tests that have passed.
+//
+// Two steps can share the tests, so that none runs twice. With STRICTGO_REST, strictgo test writes to that file the tests that have
+// skipped or played only some of their cases. With STRICTGO_ONLY, it runs only the tests of such a file, and fails if one is missing.
 package main

@@ -6,12 +6,23 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"lanjobs/task/system/systemtest/tier"
 )
+
+const module = "lanjobs"
 
 // id names a test or subtest. Without a test, it names the package.
 type id struct{ pkg, test string }
 
 func (i id) String() string { return i.pkg + " " + i.test }
+
+func (i id) importPath() string {
+	if i.pkg == module {
+		return module
+	}
+	return module + "/" + i.pkg
+}
 
 // parseIDs reads one id from each line.
 func parseIDs(text string) (ids []id) {
@@ -29,24 +40,27 @@ type result struct {
 	output  string // only of a skipped test
 	failure string // the first lines that the test has passed to Error or Fatal
 	seconds float64
+
+	isPartial bool // it would play more cases in the tier slow
 }
 
 // readEvents reads the output of go test -json. It prints the lines of packages and of failed tests, or with verbose those of all tests.
 func readEvents(events io.Reader, out io.Writer, verbose bool) (results []result, err error) {
 	running := map[id][]byte{}
 	failures := map[id][]string{}
+	partial := map[id]bool{}
 	lines := bufio.NewScanner(events)
 	lines.Buffer(nil, 1<<30)
 	for lines.Scan() {
 		var e struct {
-			Action, Package, Test, Output, OutputType string
-			Elapsed                                   float64
+			Action, Package, Test, Output, OutputType, Key string
+			Elapsed                                        float64
 		}
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			fmt.Fprintln(out, lines.Text())
 			continue
 		}
-		test := id{strings.TrimPrefix(e.Package, "lanjobs/"), e.Test}
+		test := id{strings.TrimPrefix(e.Package, module+"/"), e.Test}
 		switch e.Action {
 		case "output", "build-output":
 			if isNoise(e.Output) {
@@ -62,8 +76,10 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (results []result
 			if isError && len(failures[test]) < failureLines {
 				failures[test] = append(failures[test], e.Output)
 			}
+		case "attr":
+			partial[test] = partial[test] || e.Key == tier.PartialAttr
 		case "pass", "fail", "skip":
-			r := result{id: test, action: e.Action, failure: strings.Join(failures[test], ""), seconds: e.Elapsed}
+			r := result{id: test, action: e.Action, failure: strings.Join(failures[test], ""), seconds: e.Elapsed, isPartial: partial[test]}
 			if e.Action == "skip" {
 				r.output = string(running[test])
 			} else if e.Action == "fail" && !verbose {
@@ -83,7 +99,7 @@ func readEvents(events io.Reader, out io.Writer, verbose bool) (results []result
 }
 
 func isNoise(line string) bool {
-	for _, prefix := range []string{"=== RUN ", "=== PAUSE ", "=== CONT ", "PASS\n"} {
+	for _, prefix := range []string{"=== RUN ", "=== PAUSE ", "=== CONT ", "=== ATTR ", "PASS\n"} {
 		if strings.HasPrefix(line, prefix) {
 			return true
 		}

@@ -42,11 +42,23 @@ func run(args []string, out io.Writer) error {
 		return errors.Join(err, expected.checkPassed(step, parseIDs(string(text))))
 	}
 
+	var only rest
+	if file := os.Getenv("STRICTGO_ONLY"); file != "" {
+		if only, err = readRest(file); err != nil {
+			return fmt.Errorf("STRICTGO_ONLY: %w", err)
+		}
+		args = only.narrow(args)
+	}
 	results, err := goTest(args, out)
 	printSlowest(results, out)
 	printFailures(results, out)
 	if err != nil {
 		return errors.Join(expected.checkSkipped(step, results, out), err)
+	}
+	if file := os.Getenv("STRICTGO_REST"); file != "" {
+		if err := restOf(results).write(file); err != nil {
+			return fmt.Errorf("STRICTGO_REST: %w", err)
+		}
 	}
 	for _, r := range results {
 		if r.action == "pass" {
@@ -55,13 +67,14 @@ func run(args []string, out io.Writer) error {
 			}
 		}
 	}
-	return errors.Join(expected.checkSkipped(step, results, out), checkPattern(runFlag(args), results))
+	return errors.Join(expected.checkSkipped(step, results, out), checkPattern(runFlag(args), results), only.checkRan(results))
 }
 
 func goTest(args []string, out io.Writer) ([]result, error) {
 	// -json includes -v. With both, a test holds back the results of its subtests until it has ended.
 	withoutV := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "-v" })
 	cmd := exec.Command("go", append(withoutV, "-json")...)
+	cmd.Env = append(os.Environ(), "STRICTGO_ONLY=", "STRICTGO_REST=") // the tests of this package call run
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err != nil {

@@ -21,7 +21,7 @@ func TestStep(t *testing.T) {
 	}{
 		{"nothing is skipped", "unit .*/sample TestPasses", "Pass(es|ed)|Shells/^sh", "ok", true},
 		{"a failure", "", "Passes|Fails", "wrong sum", false},
-		{"a failure is repeated", "", "Fails", "failed: cli/tests/strictgo/testdata/sample TestFails\n    sample_test.go:10: wrong sum\n", false},
+		{"a failure is repeated", "", "Fails", "failed: cli/tests/strictgo/testdata/sample TestFails\n    sample_test.go:12: wrong sum\n", false},
 		{"a crash", "", "Crashes", "last words", false},
 		{"a skip without a message", "other .* TestSkip", "Skips", "sample TestSkips", false},
 		{"a skipped subtest", "other .* TestShells", "Shells", "needs zsh", false},

@@ -18,7 +18,7 @@ import (
 // the step $EDITS changes its inputs, and the step $LOST is not played. A step's inputs are the files shared and STEP.in.
 const fakeReleaseSteps = `
 every_change=() before_release=(vm arm fuzz)
-declare -A debian=() conda=() beside=()
+declare -A debian=() conda=() lane=()
 go() { if [ "$1" = version ]; then echo "${VERSION:-1}"; else ln -s "$(type -P true)" "$GO"; fi; }
 inputs() { git ls-files --stage shared "$1.in"; }
 stub() {

@@ -180,7 +180,7 @@ func TestRetryBehindAShardThatWaitsForARequestIsNotSaidToStart(t *testing.T) {
 // Place grants a shard to exactly the machine that Explain predicts.
 func TestExplainAndPlaceAgree(t *testing.T) {
 	taken, kept := 0, 0
-	for seed := range int64(plantest.Seeds(300)) {
+	for seed := range int64(plantest.Seeds(t, 300)) {
 		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		b := newBoard(t, plantest.Node("leader"), big("a"), plantest.Node("b", task.KV{Name: "ssd", Value: "true"}), big("c"))
@@ -247,7 +247,7 @@ func TestExplainAndPlaceAgree(t *testing.T) {
 			kept++
 		}
 	}
-	if few := plantest.Seeds(300) / 15; taken < few || kept < few {
+	if few := plantest.Seeds(t, 300) / 15; taken < few || kept < few {
 		t.Errorf("%d placed, %d kept: the cases do not show enough", taken, kept)
 	}
 }

@@ -257,7 +257,7 @@ func TestQueueLimitPerMachine(t *testing.T) {
 
 // Each plan is accepted whole, no GPU stands idle while all jobs wait, and every job ends.
 func TestRandomJobsOnGPUsAllEnd(t *testing.T) {
-	for seed := range int64(plantest.Seeds(40)) {
+	for seed := range int64(plantest.Seeds(t, 40)) {
 		r := rand.New(rand.NewSource(seed + tier.FirstSeed()))
 		f := newFarm(t, withCards("leader", 8), withCards("pc", 12, 6), withCards("nas"), withCards("other"))
 		f.apply(&fsm.SetNode{Node: "other", Action: fsm.NodeLabel, Labels: []task.KV{{Name: "gpu", Value: "true"}}},
@@ -287,7 +287,7 @@ func TestRandomJobsOnGPUsAllEnd(t *testing.T) {
 func TestGPUsAreNeverOverusedWhateverHappens(t *testing.T) {
 	tier.Slow(t)
 	shared := 0
-	for seed := range int64(plantest.Seeds(30)) {
+	for seed := range int64(plantest.Seeds(t, 30)) {
 		stages := []task.StageSpec{plantest.Stage("a", 6, 5000), plantest.Stage("b", 3, 5000), plantest.Stage("c", 4, 5000)}
 		stages[0].Resources.MilliGPU, stages[1].Resources.MilliGPU, stages[2].Resources.GPUMemoryMB = 400, 1000, 5<<10
 		s := newSim(seed+tier.FirstSeed(), rough, 2, stages...)

@@ -72,7 +72,7 @@ func (y *yard) started(job task.JobID) bool { return y.s.Jobs.Get(job).Shard(0, 
 func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 	const patience = 3*longestTask + 2*loadLag
 	waited := 0
-	for seed := range int64(plantest.Seeds(60)) {
+	for seed := range int64(plantest.Seeds(t, 60)) {
 		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		pick := func(choices ...int) int { return choices[r.Intn(len(choices))] }
@@ -111,7 +111,7 @@ func TestLargeJobsDoNotStarveForAnyResource(t *testing.T) {
 			y.second()
 		}
 	}
-	if waited < plantest.Seeds(60)/3 {
+	if waited < plantest.Seeds(t, 60)/3 {
 		t.Fatalf("only %d large jobs had to wait", waited)
 	}
 }

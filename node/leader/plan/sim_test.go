@@ -148,7 +148,7 @@ var rough = faults{drift: 0.1, loss: 0.15, sleep: 0.3, crash: 0.1, leader: 0.7}
 
 func TestNoTwoProcessesActOnAShardWhateverHappens(t *testing.T) {
 	moved := 0
-	for seed := range int64(plantest.Seeds(400)) {
+	for seed := range int64(plantest.Seeds(t, 400)) {
 		seed += tier.FirstSeed()
 		ttl := []task.Millis{2000, 5000, 10000, 60000}[seed%4]
 		s := newSim(seed, rough, 3, plantest.Stage("a", 4, ttl), plantest.Stage("b", 2, ttl, "a"))
@@ -169,7 +169,7 @@ func TestNoTwoProcessesActOnAShardWhateverHappens(t *testing.T) {
 func TestAutomaticLeasesKeepOneProcessPerShard(t *testing.T) {
 	tier.Slow(t)
 	moved := 0
-	for seed := range int64(plantest.Seeds(30)) {
+	for seed := range int64(plantest.Seeds(t, 30)) {
 		seed += tier.FirstSeed()
 		st := plantest.Stage("a", 4, 0)
 		st.Lease = task.AutoLease()

@@ -141,7 +141,7 @@ func TestRunsDoNotOverlap(t *testing.T) {
 // Despite elections, lost entries and wrong clocks, no run starts twice. The schedule returns to normal once the clocks are right.
 func TestSchedulesUnderRandomLeaders(t *testing.T) {
 	tier.Medium(t)
-	for seed := range int64(plantest.Seeds(60)) {
+	for seed := range int64(plantest.Seeds(t, 60)) {
 		seed += tier.FirstSeed()
 		r := rand.New(rand.NewSource(seed))
 		o := newOffice(t, "2026-10-24T20:00:00Z")

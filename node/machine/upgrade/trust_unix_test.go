@@ -35,22 +35,24 @@ func TestOnlyTheUsersOwnProgramRuns(t *testing.T) {
 		{"home/data", chown, true, "belongs to another user"},
 		{FolderIn("/home/data").Path(p.Sum), chown, true, "belongs to another user"},
 	} {
-		if c.needsRoot && os.Geteuid() != 0 {
-			continue
-		}
-		top := t.TempDir()
-		f := FolderIn(filepath.Join(top, "home/data"))
-		for _, err := range []error{f.store(t.Context(), p, strings.NewReader("x")), f.write(Record{}), c.change(filepath.Join(top, c.path))} {
-			if err != nil {
-				t.Fatal(err)
+		t.Run(c.path, func(t *testing.T) {
+			if c.needsRoot && os.Geteuid() != 0 {
+				t.Skip("needs root")
 			}
-		}
-		if _, err := f.ForCommand(p.Sum); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
-			t.Errorf("after a change of %s: %v, want %q", c.path, err, c.refusal)
-		}
-		foreseen := c.refusal != "" && (!strings.Contains(c.path, "programs") || strings.HasSuffix(c.path, ".json")) // store sets the rest
-		if err := NewUpgrader(Config{Folder: f, Exe: top}).Obstacle(); (err != nil) != foreseen {
-			t.Errorf("after a change of %s, the obstacle is: %v", c.path, err)
-		}
+			top := t.TempDir()
+			f := FolderIn(filepath.Join(top, "home/data"))
+			for _, err := range []error{f.store(t.Context(), p, strings.NewReader("x")), f.write(Record{}), c.change(filepath.Join(top, c.path))} {
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			if _, err := f.ForCommand(p.Sum); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("after a change of %s: %v, want %q", c.path, err, c.refusal)
+			}
+			foreseen := c.refusal != "" && (!strings.Contains(c.path, "programs") || strings.HasSuffix(c.path, ".json")) // store sets the rest
+			if err := NewUpgrader(Config{Folder: f, Exe: top}).Obstacle(); (err != nil) != foreseen {
+				t.Errorf("after a change of %s, the obstacle is: %v", c.path, err)
+			}
+		})
 	}
 }

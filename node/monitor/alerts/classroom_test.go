@@ -124,7 +124,7 @@ func (c *classroom) expectAtMost(messages int, when string) {
 }
 
 func TestAClassroomIsOneMessage(t *testing.T) {
-	seeds := tier.Seeds(3)
+	seeds := tier.Seeds(t, 3)
 	for _, setting := range []struct {
 		name                   string
 		hasServer, serverLeads bool

@@ -57,7 +57,7 @@ type story struct {
 
 // eachStory plays every trouble with every overlap setting. The seed chooses the rest.
 func eachStory(t *testing.T, play func(*story)) {
-	for seed := range int64(max(plantest.Seeds(0), len(troubles)*len(overlaps))) {
+	for seed := range int64(max(plantest.Seeds(t, 0), len(troubles)*len(overlaps))) {
 		seed += tier.FirstSeed()
 		overlap, trouble := overlaps[int(seed)%len(overlaps)], int(seed)/len(overlaps)%len(troubles)
 		t.Run(fmt.Sprint(seed, " ", overlap, " ", troubles[trouble].name), func(t *testing.T) {

@@ -311,7 +311,7 @@ func TestOnlyVoterOutlastsAFullDisk(t *testing.T) {
 // Each round isolates the leader with entries, lets writes and deletions fail, and may take a snapshot or restart a machine.
 func TestSeededFailuresOfTheLog(t *testing.T) {
 	tier.Medium(t)
-	for seed := range uint64(tier.Seeds(20)) {
+	for seed := range uint64(tier.Seeds(t, 20)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { failAtRandom(t, rand.New(rand.NewPCG(seed, 0))) })
 		})

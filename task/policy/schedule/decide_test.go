@@ -116,7 +116,7 @@ func TestClockJumps(t *testing.T) {
 
 // However the clock jumps, each scheduled run is fired or dropped exactly once, in order, and never early.
 func TestRunsFireOnceDespiteRandomClockJumps(t *testing.T) {
-	for seed := range tier.Seeds(60) {
+	for seed := range tier.Seeds(t, 60) {
 		r := rand.New(rand.NewPCG(uint64(seed), 99))
 		exprs := append(sparse[:len(sparse):len(sparse)], dense...)
 		start := day0.Add(time.Duration(r.IntN(365*24)) * time.Hour)

@@ -206,7 +206,7 @@ func TestAllZones(t *testing.T) {
 	var done sync.Map
 	names := strings.Fields(zoneList)
 	years := []int{2011, 2026, 2027, 2028}
-	n := tier.Seeds(4)
+	n := tier.Seeds(t, 4)
 	whole := n >= len(names)
 	r := rand.New(rand.NewPCG(uint64(n), 32))
 	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })

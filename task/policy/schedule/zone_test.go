@@ -77,7 +77,7 @@ func TestInventedTimeZones(t *testing.T) {
 func TestRandomZones(t *testing.T) {
 	from := utc("2026-03-01 00:00")
 	offset := func(r *rand.Rand) time.Duration { return time.Duration(r.IntN(52*60)-26*60) * time.Minute }
-	for seed := range tier.Seeds(40) {
+	for seed := range tier.Seeds(t, 40) {
 		r := rand.New(rand.NewPCG(uint64(seed), 7))
 		var changes []change
 		for at, n := from.Add(96*time.Hour), r.IntN(6); n > 0; n-- {

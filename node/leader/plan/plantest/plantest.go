@@ -76,12 +76,12 @@ func Stage(name string, shards int, ttl task.Millis, needs ...string) task.Stage
 }
 
 // Seeds is like tier.Seeds, but plays ten seeds for each that is asked for, because these simulations are cheap.
-func Seeds(usual int) int {
+func Seeds(t testing.TB, usual int) int {
 	const factor = 10
 	switch {
 	case tier.AskedSeeds() > 0:
 		return factor * tier.AskedSeeds()
-	case tier.PlaysSlow():
+	case tier.PlaysSlow(t):
 		return usual
 	}
 	return min(usual, factor*tier.FewSeeds)

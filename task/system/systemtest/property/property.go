@@ -18,19 +18,20 @@ import (
 // Check is rapid.Check with these defaults.
 func Check(t *testing.T, law func(*rapid.T)) {
 	t.Helper()
-	if err := setDefaults(); err != nil {
+	err := fixSeed()
+	if !tier.PlaysSlow(t) {
+		err = errors.Join(err, tryFewCases())
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	rapid.Check(t, law)
 }
 
-var setDefaults = sync.OnceValue(func() error {
-	err := setDefault("seed", "1")
-	if tier.PlaysSlow() {
-		return err
-	}
-	return errors.Join(err, setDefault("checks", "20"))
-})
+var (
+	fixSeed     = sync.OnceValue(func() error { return setDefault("seed", "1") })
+	tryFewCases = sync.OnceValue(func() error { return setDefault("checks", "20") })
+)
 
 // setDefault changes a setting of rapid, unless its flag or its environment variable is given.
 func setDefault(setting, value string) error {

@@ -4,20 +4,21 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"testing"
 )
 
 // FewSeeds is how many seeds a test plays below the tier slow.
 const FewSeeds = 2
 
 // Seeds returns how many seeds a test plays: LANJOBS_SEEDS, or else the usual number from the tier slow on, and few below it.
-func Seeds(usual int) int {
+func Seeds(t testing.TB, usual int) int {
 	switch {
 	case AskedSeeds() > 0:
 		return AskedSeeds()
-	case PlaysSlow():
+	case usual <= FewSeeds || PlaysSlow(t):
 		return usual
 	}
-	return min(usual, FewSeeds)
+	return FewSeeds
 }
 
 // AskedSeeds returns LANJOBS_SEEDS, or 0.

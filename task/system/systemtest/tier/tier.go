@@ -46,8 +46,18 @@ func Long(t testing.TB) {
 	skipBelow(t, longTier)
 }
 
-// PlaysSlow reports whether the slow tests run. A test may otherwise play only some of its cases.
-func PlaysSlow() bool { return current() >= slowTier }
+// PartialAttr is the key of the attribute that marks a test which would play more cases in the tier slow.
+const PartialAttr = "partial"
+
+// PlaysSlow reports whether the slow tests run. A test may otherwise play only some of its cases, so PlaysSlow marks it as partial.
+// CI plays such a test again in the tier slow.
+func PlaysSlow(t testing.TB) bool {
+	if current() >= slowTier {
+		return true
+	}
+	t.Attr(PartialAttr, "true")
+	return false
+}
 
 func skipBelow(t testing.TB, needed tier) {
 	t.Helper()

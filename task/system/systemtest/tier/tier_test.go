@@ -59,7 +59,7 @@ func TestSeedsFollowTheTierUnlessTheyAreAskedFor(t *testing.T) {
 	}{{"default", "", FewSeeds}, {"medium", "", FewSeeds}, {"slow", "", 8}, {"default", "50", 50}, {"long", "1", 1}} {
 		t.Setenv(variable, c.tier)
 		t.Setenv("LANJOBS_SEEDS", c.asked)
-		if got := Seeds(8); got != c.want {
+		if got := Seeds(t, 8); got != c.want {
 			t.Errorf("%+v: %d seeds", c, got)
 		}
 	}
