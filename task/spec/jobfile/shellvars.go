@@ -13,10 +13,10 @@ func (b *builder) leaveVariables(spec *task.Spec, f *file) {
 		if len(st.Command) == 0 {
 			continue
 		}
-		command, doubts := shell.LeaveVariables(st)
+		command, doubt := shell.LeaveVariables(st)
 		st.Command = command
-		if len(doubts) > 0 && !b.o.WasAccepted {
-			b.diags.refuse(join(s.path, "command"), doubts[0].Message, doubts[0].Advice)
+		if doubt != nil && !b.o.WasAccepted {
+			b.diags.refuse(join(s.path, "command"), doubt.Error(), "")
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,12 +21,9 @@ var leftVariable = lazy.Regexp(`\$\$\{(\w+)-"?\$\{(\w+)\}"?\}`)
 // leftData matches the same for an item that stood outside quotes.
 var leftData = lazy.Regexp(`"(\$\$\{\w+-\$\{\w+\}\})"`)
 
-// A Doubt is a ${NAME} in shell code that its author may have meant in two ways.
-type Doubt struct{ Message, Advice string }
-
 // LeaveVariables returns the command of a stage with the variables of its shell code left to the shell. Those of lanjobs itself stay, and
-// so does each one that is in doubt: Command.Expand inserts their values.
-func LeaveVariables(st *task.StageSpec) (command []string, doubts []Doubt) {
+// so does each one that its author may have meant in two ways: Command.Expand inserts their values. doubt explains the first of the latter.
+func LeaveVariables(st *task.StageSpec) (command []string, doubt error) {
 	if slices.ContainsFunc(st.Command, hasMark) {
 		return st.Command, nil
 	}
@@ -33,7 +31,7 @@ func LeaveVariables(st *task.StageSpec) (command []string, doubts []Doubt) {
 	marked := task.Map(st.Command, l.mark)
 	l.readCommand(call{words: marked}, "", 0)
 	command = task.Map(marked, func(word string) string { return replaceMarks(word, l.leave) })
-	return command, l.doubts
+	return command, l.firstDoubt
 }
 
 // AsWritten undoes LeaveVariables.
@@ -43,17 +41,17 @@ func AsWritten(command []string) []string {
 			return word
 		}
 		word = leftData().ReplaceAllString(word, "$1")
-		return replaceLeft(word, func(name, _ string) string { return "${" + name + "}" })
+		return replaceLeft(word, func(name string) string { return "${" + name + "}" })
 	})
 }
 
-func replaceLeft(word string, with func(name, text string) string) string {
+func replaceLeft(word string, with func(name string) string) string {
 	return leftVariable().ReplaceAllStringFunc(word, func(text string) string {
 		names := leftVariable().FindStringSubmatch(text)
 		if names[1] != names[2] {
 			return text
 		}
-		return with(names[1], text)
+		return with(names[1])
 	})
 }
 
@@ -72,9 +70,9 @@ const (
 )
 
 type leaver struct {
-	env    map[string]string
-	uses   []use // by the number of their mark
-	doubts []Doubt
+	env        map[string]string
+	uses       []use // by the number of their mark
+	firstDoubt error
 }
 
 // valuesOf returns the variables of an env, each with the values of the earlier ones in it.
@@ -172,61 +170,70 @@ func (l *leaver) leave(n int) string {
 	switch {
 	case !u.isCode, u.quoting == comment, !u.quoting.expands() && !isKnown:
 	case !u.quoting.expands():
-		l.doubt(written+" stands where the shell does not expand it, as in single quotes",
-			fmt.Sprintf(`for its value, write "%s" outside the single quotes; for the text itself, write $%[1]s`, written))
+		l.doubt(`the shell does not expand %s in this place, as in single quotes. For its value, write "%[1]s". For the text itself, write $%[1]s`, written)
 	case u.behind != "" && listed(sessionVariables, u.name):
-		l.doubt(fmt.Sprintf("%s may have another value behind %s", written, u.behind),
-			fmt.Sprintf("for the value there, write $%s; for the task's, pass %s as an argument of its own", u.name, written))
+		l.doubt("%s may have another value behind %s. For the value there, write $%s. For the task's, pass %[1]s as an argument of its own", written, u.behind, u.name)
 	case isSplit && hasData: // as in "-i ${LANJOBS_ITEM}", where the shell would split the item too
 	case isSplit && strings.ContainsAny(ownText, shellSyntax):
-		l.doubt("the shell splits the value of "+written+" at spaces, and does not read its quotes and operators",
-			fmt.Sprintf(`for one argument, write "%s"; to run the value as shell code, write eval "… %[1]s …"`, written))
+		l.doubt(`the shell splits the value of %s at spaces, and does not read its quotes and operators. For one argument, write "%[1]s". `+
+			`To run the value as shell code, write eval "… %[1]s …"`, written)
 	case u.quoting == bare && hasData:
-		return `"$${` + u.name + "-" + written + `}"`
-	case u.quoting == double:
-		return "$${" + u.name + `-"` + written + `"}`
+		return `"` + withDefault(u.name, written) + `"`
+	case u.quoting == double: // 0.14.0 inserts the value as it is, and its } would end the default
+		return withDefault(u.name, `"`+written+`"`)
 	default:
-		return "$${" + u.name + "-" + written + "}"
+		return withDefault(u.name, written)
 	}
 	return written
 }
 
-func (l *leaver) doubt(message, advice string) {
-	if d := (Doubt{message, advice}); !slices.Contains(l.doubts, d) {
-		l.doubts = append(l.doubts, d)
-	}
+func withDefault(name, text string) string { return "$${" + name + "-" + text + "}" }
+
+func (l *leaver) doubt(format string, args ...any) {
+	l.firstDoubt = cmp.Or(l.firstDoubt, fmt.Errorf(format, args...))
 }
 
-// withTaskValues returns the words of the command with the task's values in what LeaveVariables has written. A shell that lanjobs starts
-// itself has the task's environment, and needs none.
+// withTaskValues returns the words of the command with the task's values in what LeaveVariables has written.
 func (x *expansion) withTaskValues() []string {
 	words := slices.Clone(x.Words)
+	c := findCode(words)
 	for i, word := range words {
-		if !strings.Contains(word, "$${") || hasMark(word) {
-			continue
+		if strings.Contains(word, "$${") && !hasMark(word) {
+			words[i] = x.withTaskValuesIn(word, c.interpreter == sh && c.from == i)
 		}
-		var names, texts []string
-		marked := replaceLeft(word, func(name, text string) string {
-			names, texts = append(names, name), append(texts, text)
-			return markOf(len(names) - 1)
-		})
-		var ownSpots map[int]spot
-		if script, isInline := InlineScript(x.Words); isInline && script == word && len(names) > 0 {
-			ownSpots = scan(marked).spots
-		}
-		words[i] = replaceMarks(marked, func(n int) string {
-			name := names[n]
-			value, isSet := x.Lookup(name)
-			switch {
-			case !isSet, ownSpots[n].quoting.expands():
-				return "$${" + name + "}"
-			case isData(name), x.derived[name] != "": // protectScript quotes it
-				return texts[n]
-			}
-			return strings.Replace(texts[n], "${"+name+"}", asDefault(value), 1)
-		})
 	}
 	return words
+}
+
+// withTaskValuesIn does that for one word. A shell that lanjobs starts itself has the task's environment, and needs no values. Another
+// script that may unset a variable gets them at its start, because a default would bring the value back.
+func (x *expansion) withTaskValuesIn(word string, isScript bool) string {
+	var names []string
+	marked := replaceLeft(word, func(name string) string {
+		names = append(names, name)
+		return markOf(len(names) - 1)
+	})
+	_, isDirect := InlineScript(x.Words)
+	var ownSpots map[int]spot
+	if isScript && (isDirect || strings.Contains(word, "unset ")) {
+		ownSpots = scan(marked).spots
+	}
+	var start strings.Builder
+	word = replaceMarks(marked, func(n int) string {
+		name := names[n]
+		value, isSet := x.Lookup(name)
+		switch isOwn := ownSpots[n].quoting.expands(); {
+		case !isSet, isOwn && isDirect:
+		case isData(name), x.derived[name] != "": // protectScript quotes it
+			return withDefault(name, "${"+name+"}")
+		case isOwn:
+			start.WriteString(`: "$${` + name + "=" + asDefault(value) + `}"; `)
+		default:
+			return withDefault(name, asDefault(value))
+		}
+		return "$${" + name + "}"
+	})
+	return start.String() + word
 }
 
 // asDefault returns what stands for a value in ${NAME-…}. The quotes around that may be those of several shells, and shells read quotes

@@ -15,9 +15,9 @@ import (
 // started returns the arguments with which a machine starts a command of a job file, and the task's variables.
 func started(t *testing.T, env []task.KV, words ...string) (args, environ []string) {
 	t.Helper()
-	command, doubts := LeaveVariables(&task.StageSpec{Command: words, Env: env})
-	if len(doubts) > 0 || !slices.Equal(AsWritten(command), words) {
-		t.Fatalf("%q has become %q, with the doubts %q", words, command, doubts)
+	command, doubt := LeaveVariables(&task.StageSpec{Command: words, Env: env})
+	if doubt != nil || !slices.Equal(AsWritten(command), words) {
+		t.Fatalf("%q has become %q, with the doubt %v", words, command, doubt)
 	}
 	vars := []task.KV{{Name: "LANJOBS_ITEM", Value: "it's $a"}, {Name: "HOME", Value: "/home/anna"}, {Name: "PATH", Value: os.Getenv("PATH")}}
 	for _, kv := range env {
@@ -57,6 +57,7 @@ func TestTheShellExpandsTheVariablesOfItsCode(t *testing.T) {
 		"OUT=own; cat <<E\n${OUT} ${N}\nE":                      "own 1",
 		`printf '[%s]' ${IN}; IN=${IN}.gz; printf '[%s]' ${IN}`: "[in/it's $a][in/it's $a.gz]",
 		`printf '[%s]' ${ARGS} ${LANJOBS_ITEM}`:                 "[-i][it's $a][it's $a]",
+		`echo ${OUT}; unset OUT; echo "[${OUT}]"`:               "results\n[]",
 		`cd /; echo ${PWD}`:                                     "/",
 		`echo '${none}' '$${OUT}' # ${OUT}`:                     "${none} ${OUT}",
 	} {
@@ -93,7 +94,7 @@ func TestOnlyShellCodeKeepsItsVariables(t *testing.T) {
 	env := []task.KV{{Name: "D", Value: "data"}, {Name: "LINE", Value: "a | b"}}
 	for line, want := range map[string]string{
 		`bash¦-o¦pipefail¦-c¦ls ${D}¦sh¦${D}`:             `bash¦-o¦pipefail¦-c¦ls ${D}¦sh¦data`,
-		`sudo¦bash¦-c¦ls "/srv/${D}" ${i}`:                `sudo¦bash¦-c¦ls "/srv/${D-"data"}" ${i}`,
+		`sudo¦bash¦-c¦ls "/srv/${D}" ${i}`:                `sudo¦bash¦-c¦ls "/srv/${D-data}" ${i}`,
 		`docker¦run¦-v¦${D}:/d¦python¦sh¦-c¦ls ${D}`:      `docker¦run¦-v¦data:/d¦python¦sh¦-c¦ls ${D-data}`,
 		`docker¦run¦--entrypoint¦sh¦image¦-c¦ls ${D}`:     `docker¦run¦--entrypoint¦sh¦image¦-c¦ls ${D-data}`,
 		`flock¦${D}.lock¦-c¦ls ${D}`:                      `flock¦data.lock¦-c¦ls ${D-data}`,
@@ -125,10 +126,10 @@ func TestAVariableWithTwoMeaningsIsInDoubt(t *testing.T) {
 		`sh¦-c¦ffmpeg ${FLAGS}`:                 "eval",
 	} {
 		words := strings.Split(line, "¦")
-		command, doubts := LeaveVariables(&task.StageSpec{Command: words, Env: env})
-		if len(doubts) != 1 || !slices.Equal(command, words) {
-			t.Errorf("%s has become %q, with the doubts %q; want it unchanged, with one", line, command, doubts)
-		} else if text := doubts[0].Message + doubts[0].Advice; !strings.Contains(text, want) || strings.Contains(text, "secret") {
+		command, doubt := LeaveVariables(&task.StageSpec{Command: words, Env: env})
+		if doubt == nil || !slices.Equal(command, words) {
+			t.Errorf("%s has become %q, with the doubt %v; want it unchanged, with one", line, command, doubt)
+		} else if text := doubt.Error(); !strings.Contains(text, want) || strings.Contains(text, "secret") {
 			t.Errorf("%s: got %q, want %q and no value in it", line, text, want)
 		}
 	}
