@@ -28,7 +28,7 @@ func readingOfKey(st *task.StageSpec, text string) reading {
 	if text != st.Run {
 		name = "setup"
 	}
-	if runsStrictly(st, text) {
+	if checksPipes(st, text) {
 		return reading{name: name, pipefail: true}
 	}
 	_, hasFirstLine := shell.Shebang(text)
@@ -39,12 +39,12 @@ func readingOfKey(st *task.StageSpec, text string) reading {
 	return reading{name: name, toBash: ifPlainSh(shell.LanguageOf(st, text), advice), pipefail: listed("bash zsh", st.Shell)}
 }
 
-// runsStrictly reports whether the script or the setup of a stage gets the strict shell.
-func runsStrictly(st *task.StageSpec, text string) bool {
+// checksPipes reports whether the script or the setup of a stage gets the rule for pipes.
+func checksPipes(st *task.StageSpec, text string) bool {
 	if text == st.Run {
-		return shell.IsStrict(st)
+		return shell.ChecksPipes(st)
 	}
-	return shell.IsStrict(new(shell.SetupOf(st)))
+	return shell.ChecksPipes(new(shell.SetupOf(st)))
 }
 
 // bashUse is a text that plain sh runs, although it has words of bash.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"strconv"
 	"strings"
 
 	"lanjobs/task"
@@ -12,13 +13,14 @@ import (
 	"lanjobs/task/runner/guard"
 	"lanjobs/task/runner/output"
 	"lanjobs/task/runner/preflight"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/lazy"
 )
 
 // judgeShell explains the failures of the strict shell, for a task or a setup script. A variable that the script itself lacks fails it
 // permanently, even after exit code 0: the error may have ended only a subshell. So does a pipeline that has cut a subshell short.
 func (r *Runner) judgeShell(a *attempt, exit *guard.Exit, o task.Outcome) task.Outcome {
-	if !a.record.StrictShell || o.End != task.EndExited {
+	if !a.record.StrictShell && !a.record.ChecksPipes || o.End != task.EndExited {
 		return o
 	}
 	s := strictScript{logs: r.cfg.Logs, record: a.record, path: a.record.paths(r.cfg).Script}
@@ -27,7 +29,7 @@ func (r *Runner) judgeShell(a *attempt, exit *guard.Exit, o task.Outcome) task.O
 		found = s.findErrors()
 	}
 	switch {
-	case found.unset.name != "":
+	case found.unset.name != "" && a.record.StrictShell:
 		o.ExitCode = task.DataError
 		o.AfterStop = ""
 		o.Message = task.OneLine(s.explainUnset(found.unset))
@@ -55,7 +57,7 @@ type unsetVariable struct{ line, name string }
 // shellErrors are the first errors of a log that its script may have survived.
 type shellErrors struct {
 	unset   unsetVariable
-	cutLine string // see preflight.CutSubshellNote
+	cutLine string // see shell.CutSubshellNote
 }
 
 // The errors of bash, dash and BusyBox for a variable that is not set.
@@ -64,7 +66,7 @@ const unsetError = `: (?:unbound variable|parameter not set)\r?\n`
 var (
 	ownUnset = lazy.Regexp(`^: (?:eval: )?(?:line )?(\d+): (?:eval: )?\$?(\S+)` + unsetError) // after the path of the script
 	anyUnset = lazy.Regexp(unsetError)
-	ownCut   = lazy.Regexp(`^: line (\d+): ` + preflight.CutSubshellNote)
+	ownCut   = lazy.Regexp(`^: line (\d+): ` + shell.CutSubshellNote)
 )
 
 // longestUnsetError is more than such an error needs, with the path of the script.
@@ -145,6 +147,8 @@ func (s strictScript) explainUnset(unset unsetVariable) string {
 	switch {
 	case !s.hasText(unset.name): // in $((n + 1)), bash takes the value of n for a name, and a value may be a secret
 		return fmt.Sprintf("a variable is not set (%s); the log names it. %s", place, allow)
+	case strings.HasSuffix(unset.name, "[@]"), strings.HasSuffix(unset.name, "[*]"): // before bash 4.4
+		return fmt.Sprintf(`the array %[1]s is empty or not set (%[2]s). If it may be empty, write ${%[1]s[@]+"${%[1]s[@]}"}`, unset.name[:len(unset.name)-3], place)
 	case strings.HasPrefix(unset.name, "LANJOBS_"):
 		return fmt.Sprintf("%s is not set (%s), because this task has no such value. If it may be empty, write ${%[1]s:-}", unset.name, place)
 	}
@@ -159,54 +163,38 @@ func (s strictScript) hasText(text string) bool {
 }
 
 // brokenPipe is the exit code that a shell has for a program that SIGPIPE has ended.
-const brokenPipe = 141
+const brokenPipe = "141"
 
 // explainFailure returns the cause and the fix of a failure that sh -e may not have had, or "".
 func (s strictScript) explainFailure(code int) string {
-	line := s.logs.FailedPipe(s.record.execution())
-	place := "the script"
-	if line != "" {
-		place = s.place(line)
-	}
+	failure, isOfPipe := s.logs.FailedPipe(s.record.execution())
 	switch {
-	case code == brokenPipe && runtime.GOOS != "windows":
-		return fmt.Sprintf("a program in %s still wrote when its reader had ended, as with | head (SIGPIPE). To allow that, %s", place, s.pipeFix())
-	case anyUnset().Match(s.end("")):
+	case s.record.StrictShell && anyUnset().Match(s.end("")):
 		return "another file uses a variable that is not set. If the script reads that file, as source and conda activate do, write set +u before that line"
-	case line != "":
-		return place + " has failed. " + s.explainPipeline()
+	case isOfPipe && failure.ExitCode == brokenPipe:
+		return fmt.Sprintf("%s still wrote when its reader had ended (SIGPIPE in %s), so its work may be incomplete. If that is right, %s",
+			failure.Program, s.place(failure.Line), pipeFix)
+	case isOfPipe:
+		return fmt.Sprintf("%s has failed in a pipe (%s)%s", failure.Program, s.place(failure.Line), s.advice())
+	case strconv.Itoa(code) == brokenPipe && runtime.GOOS != "windows":
+		return "a program still wrote when its reader had ended, as with | head (SIGPIPE). To allow that, " + pipeFix
 	}
 	return ""
 }
 
 // explainCut continues the sentence "exit 0, but".
 func (s strictScript) explainCut(line string) string {
-	return fmt.Sprintf("%s has failed in a subshell, whose other commands did not run. %s", s.place(line), s.explainPipeline())
+	return fmt.Sprintf("a pipe in %s has failed in a subshell, whose other commands did not run%s", s.place(line), s.advice())
 }
 
-// explainPipeline offers to ignore a failure only if no program has printed an error. Ignoring a failed dump | gzip gives an empty archive.
-func (s strictScript) explainPipeline() string {
-	const rule = "Each program of a pipeline counts"
-	if s.hasPrintedError() {
-		return rule + "; if it has printed an error, that is in the log"
-	}
-	return rule + ". Only if the failure is expected, as of grep without a match or of a program before head, " + s.pipeFix()
-}
+const pipeFix = "write { PROGRAM || true; } | …"
 
-func (s strictScript) pipeFix() string {
-	const fix = "write { PROGRAM || true; } | …"
-	if s.record.SetupRun { // the key shell would change run too
-		return fix
-	}
-	return fix + ", or add shell: sh"
-}
-
-// hasPrintedError reports whether the end of stderr has more than the notes of the strict shell.
-func (s strictScript) hasPrintedError() bool {
-	for line := range strings.Lines(string(s.end("stderr"))) {
-		if !strings.HasPrefix(line, output.FailedPipeNote) && !strings.Contains(line, preflight.CutSubshellNote) {
-			return true
+// advice offers to ignore a failure only if no program has printed an error. Ignoring a failed dump | gzip gives an empty archive.
+func (s strictScript) advice() string {
+	for line := range bytes.Lines(output.WithoutPipeNotes(s.end("stderr"))) {
+		if !bytes.Contains(line, []byte(shell.CutSubshellNote)) {
+			return ""
 		}
 	}
-	return false
+	return ". Only if the failure is expected, as of grep without a match, " + pipeFix
 }

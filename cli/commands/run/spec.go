@@ -96,7 +96,7 @@ func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*
 		c.Report.Note("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
 		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {
 			if strings.Contains(origin.Of(specs[0]).File(), name) {
-				c.Report.Note("      $%s is empty in this run.", name)
+				c.Report.Note("      $%s is not set in this run.", name)
 			}
 		}
 		specs[0].Schedule = nil

@@ -58,7 +58,7 @@ func Notes(w jobfile.Writing) []string {
 			} else if run.Style&yaml.LiteralStyle == 0 {
 				where = fmt.Sprintf("line %d", run.Line)
 			}
-			out = append(out, fmt.Sprintf("in %s only the last command of a pipe decides whether it fails (%s). To fail on any of them: shell: bash", cmp.Or(shell.WrittenFor(st), "sh"), where))
+			out = append(out, fmt.Sprintf("in sh only the last command of a pipe decides whether it fails (%s). To fail on any of them: shell: bash", where))
 		}
 		if strings.Contains(st.Run, `\%`) {
 			out = append(out, `\% means % in a crontab only: write % in run`)

@@ -48,21 +48,26 @@ func (f *Folder) MaskedTail(x task.ExecutionID, n int, mask func(string) string)
 	return f.streamTail(x, streamBoth, n-len(bad), mask) + bad
 }
 
-// FailedPipeNote is followed by a line number and "]". The strict shell prints it if a script ends at a pipeline. Tail leaves it out, because
-// it would take the place of the program's own error as the last line.
-const FailedPipeNote = "[lanjobs: the script has failed in line "
+// failedPipeNote matches what a check of package shell prints if a script ends at a pipeline. Tail leaves it out, because it would take the
+// place of the program's own error as the last line.
+var failedPipeNote = lazy.Regexp(`\[lanjobs: in line (\d+), ([\w .+-]+) has failed in a pipe with exit code (\d+)\]\n`)
 
-var failedPipeNote = lazy.Regexp(`\` + FailedPipeNote + `(\d+)\]\n`)
+// A PipeFailure is a member of a pipeline that has ended a script.
+type PipeFailure struct{ Line, Program, ExitCode string }
 
-// FailedPipe returns the line number of the FailedPipeNote near the end of a log, or "".
-func (f *Folder) FailedPipe(x task.ExecutionID) (line string) {
+// FailedPipe returns the first PipeFailure near the end of a log. A later one of the same pipeline is only its consequence.
+func (f *Folder) FailedPipe(x task.ExecutionID) (_ PipeFailure, found bool) {
 	const lines = 100 // a trap may print after the note
 	end, err := f.Read(Query{Execution: x, Tail: lines, Limit: 16 << 10})
-	if match := failedPipeNote().FindSubmatch(end.Data); err == nil && match != nil {
-		return string(match[1])
+	match := failedPipeNote().FindStringSubmatch(string(end.Data))
+	if err != nil || match == nil {
+		return PipeFailure{}, false
 	}
-	return ""
+	return PipeFailure{Line: match[1], Program: match[2], ExitCode: match[3]}, true
 }
+
+// WithoutPipeNotes removes the notes about a PipeFailure from output.
+func WithoutPipeNotes(output []byte) []byte { return failedPipeNote().ReplaceAll(output, nil) }
 
 // maxRedrawn is how many bytes are read to find the last lines of a log, which progress bar updates can make very long.
 const maxRedrawn = 1 << 20
@@ -100,7 +105,7 @@ func (f *Folder) streamTail(x task.ExecutionID, s Stream, n int, mask func(strin
 	if err != nil {
 		return ""
 	}
-	data := []byte(mask(string(failedPipeNote().ReplaceAll(redrawn(p.Data), nil))))
+	data := []byte(mask(string(WithoutPipeNotes(redrawn(p.Data)))))
 	if len(data) > n || end > maxRedrawn {
 		data = data[max(len(data)-n, 0):]
 		if i := bytes.IndexByte(data, '\n'); i >= 0 && i+1 < len(data) {

@@ -56,14 +56,14 @@ func shellOf(stage *task.StageSpec, goos string) (name string, form shellForm) {
 		name = "pwsh"
 	}
 	name = cmp.Or(shell.WrittenFor(stage), name)
-	if name == "sh" && stage.Strict {
-		return name, strictShell(stage.Run, goos)
+	if name == "sh" {
+		return name, strictShell(goos)
 	}
 	return name, shells[name]
 }
 
-// formOf returns how to run a script that has a #! line. A shell stops at the first failure, as in any other script. It gets no pipefail,
-// which would fail scripts that work elsewhere, such as those with "| head".
+// formOf returns how to run a script that has a #! line. A shell stops at the first failure, as in any other script. It gets no -u,
+// which would fail scripts that work elsewhere.
 func formOf(first shell.FirstLine) shellForm {
 	form := shellForm{flags: first.Args, suffix: shells[first.Name()].suffix}
 	switch {
@@ -108,10 +108,12 @@ func WriteScript(p files.Paths, stage *task.StageSpec) (string, error) {
 	if stage.Run == "" {
 		return "", nil
 	}
-	_, form := shellOf(stage, runtime.GOOS)
+	name, form := shellOf(stage, runtime.GOOS)
 	file := p.Script + form.suffix
-	// Remove the byte-order mark and convert line ends, so that a script written on Windows runs everywhere. Only cmd needs CRLF.
-	script := form.begin + strings.ReplaceAll(strings.TrimPrefix(stage.Run, byteOrderMark), "\r\n", "\n")
+	script := form.begin + shell.Normalized(stage.Run)
+	if name == "sh" || name == "bash" {
+		script = form.begin + shell.Checked(stage)
+	}
 	switch form.suffix {
 	case ".cmd":
 		script = strings.ReplaceAll(script, "\n", "\r\n")

@@ -44,7 +44,7 @@ func TestTheFirstLineChoosesTheInterpreter(t *testing.T) {
 		"bash":             {"bash", "auto", "#!/bin/bash\n[[ -d / ]] && echo {1..3}", "1 2 3\n", 0},
 		"another folder":   {"bash", "auto", "#!/opt/homebrew/bin/bash --norc\r\necho {1..2}\r\n", "1 2\n", 0},
 		"stops at a fault": {"bash", "auto", "#!/usr/bin/env bash\n(exit 3)\necho never", "", 3},
-		"no pipefail":      {"bash", "auto", "#!/bin/bash\nfalse | echo yes", "yes\n", 0},
+		"no pipefail":      {"sh", "auto", "#!/bin/sh\nfalse | echo yes", "yes\n", 0},
 		"flags":            {"sh", "auto", "#!/usr/bin/env -S A=b sh -f\necho $A /*", "b /*\n", 0},
 		"no shell":         {"awk", "auto", "#!/usr/bin/awk -f\nBEGIN { print 1 + 1 }", "2\n", 0},
 		"the key wins":     {"sh", "sh", "#!/usr/bin/awk -f\necho sh", "sh\n", 0},

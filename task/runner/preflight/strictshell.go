@@ -1,15 +1,10 @@
 package preflight
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/output"
-	"lanjobs/task/spec/shell"
-	"lanjobs/task/text/lazy"
 )
 
 // This file has the shell of a script that names none: bash -euo pipefail, or sh -eu on a machine without bash.
@@ -24,56 +19,24 @@ const (
 	shOptions   = `if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi; `
 )
 
-// diesAtStop lets SIGTERM end bash without its EXIT trap, as it ends dash. That trap would run at once and with $? = 0, so it would publish
-// half of a result, or delete the files of a program that is still saving. bash installs its handlers only for the first EXIT trap, and
-// leaves out the signals that have a trap at that moment. The script can still set its own trap for SIGTERM.
+// diesAtStop lets SIGTERM end bash without its EXIT trap, for as long as the script has no trap for that signal. The EXIT trap would run at
+// once and with $? = 0, so it would publish half of a result, or delete the files of a program that is still saving. bash installs its
+// handlers only for the first EXIT trap, and leaves out the signals that have a trap at that moment.
 const diesAtStop = `trap : TERM; trap : EXIT; trap - TERM EXIT; `
 
-// CutSubshellNote follows "SCRIPT: line N: " in the log if a pipeline has ended a subshell whose failure the script does not notice.
-const CutSubshellNote = "a pipeline has failed, and the rest of its subshell did not run"
-
-// The parts of pipeTrap. Of a failed subshell, the script's shell sees only the text of the command, such as n=$(a | b).
-const (
-	noteFailure    = `_codes=${PIPESTATUS[*]} _command=$BASH_COMMAND; ` // bash 3.2 changes BASH_COMMAND inside a trap
-	endsShell      = `$- = *e* && ${BASH_SOURCE-} = "$0"`
-	lastSucceeded  = `$_codes = *" 0"`
-	pipeInSubshell = `${_command%% *} = *\(* && $_command = *[!\|]\|[!\|]*`
-	noteScript     = `[[ $BASH_SUBSHELL = 0 && ` + endsShell + ` && ( ` + lastSucceeded + ` || ` + pipeInSubshell + ` ) ]] && ` +
-		`echo "` + output.FailedPipeNote + `$LINENO]" >&2 || :`
-	noteSubshell = `; [[ $BASH_SUBSHELL != 0 && ` + endsShell + ` && ` + lastSucceeded + ` && " %s " = *" $LINENO "* ]] && ` +
-		`echo "$0: line $LINENO: ` + CutSubshellNote + `" >&2 || :`
-)
-
-// pipeTrap prints a note if a pipeline fails although its last command may have succeeded. Such a failure often prints nothing else, as with
-// a grep that finds no match. A subshell prints it only in the lines of shell.CuttingPipelines.
-func pipeTrap(script string) string {
-	action := noteFailure + noteScript
-	if lines := shell.CuttingPipelines(script); len(lines) > 0 {
-		action += fmt.Sprintf(noteSubshell, strings.Join(task.Map(lines, strconv.Itoa), " "))
-	}
-	return `set -E; trap '` + action + `' ERR; `
-}
-
-// errorTrap matches the name of the trap. With set -E, a script's own one would run again in each subshell.
-var errorTrap = lazy.Regexp(`\bERR\b`)
-
 // strictShell returns how to run a script for which shell.IsStrict is true.
-func strictShell(script, goos string) shellForm {
-	inBash := bashOptions + diesAtStop
-	if strings.Contains(script, "|") && !errorTrap().MatchString(script) {
-		inBash += pipeTrap(script)
-	}
+func strictShell(goos string) shellForm {
 	form := shellForm{programs: []string{"bash", "sh"}, flags: []string{"-eu"}}
-	form.begin = `if [ "${BASH_VERSION-}" ]; then ` + inBash + `else ` + shOptions + `fi; `
+	form.begin = `if [ "${BASH_VERSION-}" ]; then ` + bashOptions + diesAtStop + `else ` + shOptions + `fi; `
 	if goos == "windows" { // the sh of Git is bash, and another bash may not know the paths of Windows
 		form.programs = []string{"sh"}
 	}
 	return form
 }
 
-// strictEnviron returns the environment of a task of a strict stage. An item or a range that the task lacks is unset, so that a script stops
+// taskEnviron returns the environment of a task. An item, a range or a planned time that the task lacks is unset, so that a script stops
 // instead of working on an empty name. Other keys of the job have got "" for it before.
-func (s *Request) strictEnviron(v *vars) []string {
+func (s *Request) taskEnviron(v *vars) []string {
 	if _, isSet := v.get(task.GPUVar); !isSet {
 		v.set(task.GPUVar, "")
 	}
@@ -81,7 +44,8 @@ func (s *Request) strictEnviron(v *vars) []string {
 	hasItem := s.Item != "" || hasRow
 	return slices.DeleteFunc(v.environ(), func(entry string) bool {
 		name, value, _ := strings.Cut(entry, "=")
-		mayLack := task.IsItemVar(name) && !hasItem || strings.HasPrefix(name, "LANJOBS_RANGE_")
+		isOfSchedule := name == "LANJOBS_SCHEDULED_FOR" || name == "LANJOBS_AFTER_JOB_ID"
+		mayLack := task.IsItemVar(name) && !hasItem || strings.HasPrefix(name, "LANJOBS_RANGE_") || isOfSchedule
 		return mayLack && value == ""
 	})
 }

@@ -28,7 +28,6 @@ func (b *builder) makeStrict(spec *task.Spec, s *scope, st *task.StageSpec) {
 		spec.Displaced[st.Name] = lenient
 	}
 	b.refuseSilentChanges(s, st)
-	b.refuseUnguardedPipe(s, st)
 }
 
 func termsOf(st *task.StageSpec) task.LenientTerms {

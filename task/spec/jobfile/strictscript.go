@@ -21,16 +21,10 @@ func (b *builder) refuseSilentChanges(s *scope, st *task.StageSpec) {
 		return
 	}
 	if shell.IsStrict(st) {
-		for _, change := range shell.SilentChanges(st.Run) {
-			problem, fix := explainChange(change)
-			b.refuseLine(s, "run", change.Line, problem, fix+"; or add  shell: sh")
-		}
+		b.refuseEchoWithEscape(s, "run", st.Run)
 	}
 	if setup := shell.SetupOf(st); shell.IsStrict(&setup) {
-		for _, change := range shell.SilentChanges(setup.Run) {
-			problem, fix := explainChange(change)
-			b.refuseLine(s, "setup", change.Line, problem, fix)
-		}
+		b.refuseEchoWithEscape(s, "setup", setup.Run)
 	}
 	b.refuseSavingTrap(s, st)
 }
@@ -43,18 +37,11 @@ func runsOnlyOnWindows(st *task.StageSpec) bool {
 	return shell.Chooses(st) && shell.WrittenFor(st) == "" && slices.ContainsFunc(st.Require, excludesUnix)
 }
 
-func explainChange(c shell.Change) (problem, fix string) {
-	switch c.Kind {
-	case shell.EarlyReader:
-		reader := strings.Replace(c.Program, "grep", "grep -q", 1)
-		return fmt.Sprintf("this test can be false by mistake: %s may end early, and with pipefail the program before it then fails the pipeline", c.Program),
-			fmt.Sprintf("write  { PROGRAM || true; } | %s …", reader)
-	case shell.FailingWriter:
-		return fmt.Sprintf("this test is false even after a match: %s exits with 1 if the files differ, and with pipefail that fails the pipeline", c.Program),
-			fmt.Sprintf("write  { %s … || true; } | grep …", c.Program)
+func (b *builder) refuseEchoWithEscape(s *scope, key, script string) {
+	if line := shell.EchoWithEscape(script); line > 0 {
+		b.refuseLine(s, key, line, `the echo of bash prints a backslash as it is, but that of sh makes a tab of \t and a line break of \n`,
+			`write  echo -e  for the tab,  echo -E  for the backslash, or printf, as in  printf '%s\t%s\n' "$a" "$b"`)
 	}
-	return `the echo of bash prints a backslash as it is, but that of sh makes a tab of \t and a line break of \n`,
-		`write printf, as in  printf '%s\t%s\n' "$a" "$b"`
 }
 
 // refuseSavingTrap refuses a checkpoint that the task's machine would refuse only at the first stop, when the work is lost.
@@ -68,40 +55,23 @@ func (b *builder) refuseSavingTrap(s *scope, st *task.StageSpec) {
 	}
 }
 
-// refuseUnguardedPipe makes a script with a #! line for bash choose whether a pipe may hide a failure. Such a script does not get the strict
-// shell, because it must work as it does elsewhere.
-func (b *builder) refuseUnguardedPipe(s *scope, st *task.StageSpec) {
-	if b.o.WasAccepted || shell.WrittenFor(st) != "bash" {
-		return
-	}
-	if line := unguardedPipe(st, readsNothing); line > 0 {
-		b.refuseLine(s, "run", line, "this pipe hides a failure: with a #! line, bash sees only the exit code of its last command",
-			"below the #! line, write  set -o pipefail  to fail if any command of a pipe does, or  set +o pipefail  to ignore that")
-	}
-}
-
-// UnguardedPipe returns the line of a script, counted from 1, in which the failure of a command before a pipe is ignored; 0 if there is
-// none. It leaves out harmless commands such as echo.
-func UnguardedPipe(st *task.StageSpec) int { return unguardedPipe(st, harmless) }
-
-func unguardedPipe(st *task.StageSpec, exempt []string) int {
-	mayBeSh := st.Shell == "auto" || st.Shell == "sh"
-	if !mayBeSh || shell.IsStrict(st) || strings.Contains(st.Run, "pipefail") || !slices.Contains([]string{"", "sh", "bash"}, shell.WrittenFor(st)) {
+// UnguardedPipe returns the line of a script for sh, counted from 1, in which the failure of a command before a pipe is ignored; 0 if there
+// is none. It leaves out harmless commands such as echo.
+func UnguardedPipe(st *task.StageSpec) int {
+	isForSh := st.Shell == "sh" || shell.WrittenFor(st) == "sh"
+	if !isForSh || shell.ChecksPipes(st) || strings.Contains(st.Run, "pipefail") {
 		return 0
 	}
 	for _, pipe := range shell.OutlineOf(st.Run).Pipes {
-		if !slices.Contains(exempt, pipe.Program) {
+		if !slices.Contains(harmless, pipe.Program) {
 			return pipe.Line
 		}
 	}
 	return 0
 }
 
-// readsNothing lists programs that cannot lose an input in a shell pipeline.
-var readsNothing = []string{"echo", "printf", "yes", "seq", "true"}
-
 // harmless lists programs whose failure in a shell pipeline is worth no note.
-var harmless = append([]string{"lanjobs", "cat", "ls", "find", "grep", "sed", "awk", "sort", "uniq", "head", "tail", "tr", "cut", "wc", "jq"}, readsNothing...)
+var harmless = strings.Fields("echo printf yes seq true lanjobs cat ls find grep sed awk sort uniq head tail tr cut wc jq")
 
 // refuseLine records an error about a line of the script that a key has. The first line has number 1.
 func (b *builder) refuseLine(s *scope, key string, line int, problem, fix string) {

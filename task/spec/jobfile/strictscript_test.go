@@ -15,7 +15,7 @@ func refusalOf(text string, o Options) (all string) {
 	return all
 }
 
-// expectRefusals takes the parts of each job file's error; none if it is accepted. The old defaults must accept all.
+// expectRefusals takes the parts of each job file's error; none if it is accepted.
 func expectRefusals(t *testing.T, cases map[string][]string) {
 	t.Helper()
 	for text, want := range cases {
@@ -28,26 +28,21 @@ func expectRefusals(t *testing.T, cases map[string][]string) {
 				t.Errorf("%s: %q lacks %q", text, got, part)
 			}
 		}
-		if got := refusalOf(text, Options{Lenient: true}); got != "" {
-			t.Errorf("%s: the old defaults refuse it: %s", text, got)
-		}
 	}
 }
 
-func TestScriptsThatWouldChangeSilentlyAreRefused(t *testing.T) {
-	const test = "big | grep -q x && a"
+func TestEchoThatWouldChangeSilentlyIsRefused(t *testing.T) {
+	const echo = `echo 'a\tb'`
 	expectRefusals(t, map[string][]string{
-		"run: |\n  a\n\n  " + test:                  {"5:3 ", "pipefail", "{ PROGRAM || true; } | grep", "shell: sh"},
-		"run: diff a b | grep x && c":               {"2:6 ", "{ diff … || true; }"},
-		`run: echo 'a\tb'`:                          {"printf", "shell: sh"},
-		"x-s: &s |\n  " + test + "\nrun: *s":        {"3:3 "},
-		"shell: python3\nrun: pass\nsetup: " + test: {"4:8 ", "pipefail"},
-		"setup: " + test + "\nstages: [{name: a, run: a}, {name: b, command: [b]}]": {"2:8 "},
+		"run: |\n  a\n\n  " + echo:                                                  {"5:3 ", "echo -e", "echo -E", "printf"},
+		"x-s: &s |\n  " + echo + "\nrun: *s":                                        {"3:3 "},
+		"shell: python3\nrun: pass\nsetup: " + echo:                                 {"4:8 ", "printf"},
+		"setup: " + echo + "\nstages: [{name: a, run: a}, {name: b, command: [b]}]": {"2:8 "},
 
-		"shell: sh\nsetup: " + test + "\nrun: " + test:             nil,
-		"shell: bash\nrun: " + test:                                nil,
-		"run: |\n  #!/bin/sh\n  " + test:                           nil,
-		"command: [sh, -c, '" + test + "']":                        nil,
+		"shell: sh\nsetup: " + echo + "\nrun: " + echo:             nil,
+		"shell: bash\nrun: " + echo:                                nil,
+		"run: |\n  #!/bin/sh\n  " + echo:                           nil,
+		`command: [sh, -c, 'echo "a\tb"']`:                         nil,
 		`run: echo "C:\temp $env:TEMP"`:                            nil,
 		"placement: {require: [os=windows]}\nrun: echo 'C:\\temp'": nil,
 	})
@@ -60,24 +55,12 @@ func TestRefusalOfATypedSetupHasItsFixInTheMessage(t *testing.T) {
 	}
 }
 
-func TestPipeUnderAFirstLineForBashMustChoosePipefail(t *testing.T) {
-	const bash, pipe = "run: |\n  #!/bin/bash\n  ", "pg_dump db | gzip"
+func TestNoScriptIsRefusedForAPipe(t *testing.T) {
 	expectRefusals(t, map[string][]string{
-		bash + "a\n  " + pipe:                      {"5:3 ", "set -o pipefail", "set +o pipefail"},
-		"run: |\n  #!/usr/bin/env bash\n  " + pipe: {"4:3 "},
-		bash + "cat /mnt/nas/db | gzip":            {"4:3 "},
-
-		bash + "set -euo pipefail\n  " + pipe: nil,
-		bash + "set +o pipefail\n  " + pipe:   nil,
-		bash + "echo a | gzip":                nil,
-		bash + "a || b":                       nil,
-		"shell: bash\n" + bash + pipe:         nil,
-		"shell: sh\n" + bash + pipe:           nil,
-		"run: |\n  #!/bin/sh\n  " + pipe:      nil,
+		"run: big | grep -q x && a":                  nil,
+		"run: diff a b | grep x && c":                nil,
+		"run: |\n  #!/bin/bash\n  pg_dump db | gzip": nil,
 	})
-	if got := refusalOf(bash+pipe, Options{WasAccepted: true}); got != "" {
-		t.Errorf("a job that was accepted before is refused: %s", got)
-	}
 }
 
 func TestTrapThatSavesNeedsAtStop(t *testing.T) {

@@ -1,24 +1,34 @@
 package shell
 
 import (
-	"maps"
 	"slices"
 
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// CuttingPipelines returns the lines, counted from 1, in which a failed pipeline skips commands although the script goes on: it ends a
-// subshell whose exit code nobody reads, as in ( a | b; c ) & wait. A line is left out if a pipeline may also fail there without a loss, as in
-// echo "$(a | b)".
-func CuttingPipelines(script string) []int {
-	file := parseToCheck(script)
-	if file == nil {
-		return nil
-	}
-	c := cuts{functions: functionsOf(file), testsJobs: testsWait(file), seen: map[visit]bool{}, lines: map[int]bool{}}
+// This file finds what the failure of a pipeline leads to, and so how its check reports it.
+
+// report says what a check prints if its member fails.
+type report string
+
+const (
+	silent report = ""      // the script tests the failure, or goes on without a loss, as in echo "$(a | b)"
+	named  report = "names" // the failure ends the script
+	// cutsSubshell skips commands although the script goes on: the failure ends a subshell whose exit code nobody reads, as in
+	// ( a | b; c ) & wait. The task then fails.
+	cutsSubshell report = "cuts"
+)
+
+// reportsOf returns the report of each member of a pipeline.
+func reportsOf(file *syntax.File, known functions) map[*syntax.Stmt]report {
+	c := cuts{functions: known, testsJobs: testsWait(file), seen: map[visit]bool{}, reports: map[*syntax.Stmt]report{}, isHarmless: map[*syntax.Stmt]bool{}}
 	c.addList(file.Stmts, effect{})
-	maps.DeleteFunc(c.lines, func(_ int, alwaysCuts bool) bool { return !alwaysCuts })
-	return slices.Sorted(maps.Keys(c.lines))
+	for member := range c.isHarmless {
+		if c.reports[member] == cutsSubshell {
+			c.reports[member] = silent
+		}
+	}
+	return c.reports
 }
 
 // effect says what the failure of a statement leads to.
@@ -34,10 +44,11 @@ type visit struct {
 
 // cuts walks the statements that are not tested, and follows the calls of functions.
 type cuts struct {
-	functions map[string]*syntax.Stmt
-	testsJobs bool // the script may handle the failure of a subshell in the background
-	seen      map[visit]bool
-	lines     map[int]bool // those with a pipeline that fails unnoticed; true if all of them have a rest
+	functions  functions
+	testsJobs  bool // the script may handle the failure of a subshell in the background
+	seen       map[visit]bool
+	reports    map[*syntax.Stmt]report
+	isHarmless map[*syntax.Stmt]bool // some call of its function lets it fail without a loss
 }
 
 func (c *cuts) addList(list []*syntax.Stmt, at effect) {
@@ -103,12 +114,13 @@ func (c *cuts) addCommand(command syntax.Command, at effect) {
 func (c *cuts) addPipeline(pipeline []*syntax.Stmt, at effect) {
 	for _, s := range pipeline {
 		c.add(s, at)
-		if _, isSimple := s.Cmd.(*syntax.CallExpr); !isSimple || !at.isUnnoticed {
-			continue
-		}
-		for line := int(s.Pos().Line()); line <= int(s.Cmd.End().Line()); line++ {
-			othersCut, hasOthers := c.lines[line]
-			c.lines[line] = at.hasRest && (othersCut || !hasOthers)
+		switch {
+		case at.isUnnoticed && at.hasRest:
+			c.reports[s] = cutsSubshell
+		case at.isUnnoticed:
+			c.isHarmless[s] = true
+		case c.reports[s] == silent:
+			c.reports[s] = named
 		}
 	}
 }

@@ -29,8 +29,8 @@ func inputsOf(file *syntax.File) map[*syntax.Stmt]Input {
 	return all.of
 }
 
-func functionsOf(file *syntax.File) map[string]*syntax.Stmt {
-	bodies := map[string]*syntax.Stmt{}
+func functionsOf(file *syntax.File) functions {
+	bodies := functions{}
 	syntax.Walk(file, func(node syntax.Node) bool {
 		if f, isFunction := node.(*syntax.FuncDecl); isFunction && f.Name != nil {
 			bodies[f.Name.Value] = f.Body

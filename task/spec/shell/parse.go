@@ -50,3 +50,18 @@ func InlineScript(words []string) (script string, found bool) {
 	}
 	return words[1+at], true
 }
+
+// maxChecked is the size of the longest script that is checked. The parser needs stack for each bracket.
+const maxChecked = 128 << 10
+
+// parseToCheck returns nil for a script that cannot be checked. The offsets of the tree are those of the script.
+func parseToCheck(script string) *syntax.File {
+	if len(script) > maxChecked {
+		return nil
+	}
+	file, err := parse(script)
+	if err != nil {
+		return nil
+	}
+	return file
+}

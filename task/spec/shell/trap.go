@@ -6,7 +6,74 @@ import (
 	"strings"
 
 	"mvdan.cc/sh/v3/syntax"
+
+	"lanjobs/task"
 )
+
+// The names that the command trap has for SIGTERM and for the end of a script.
+const (
+	termSignals = "TERM SIGTERM 15"
+	exitSignals = "EXIT 0"
+)
+
+// setsTrap reports whether a command is a trap with an action for one of the signals. That action may be empty.
+func setsTrap(words []string, signals string) bool {
+	isMeant := func(signal string) bool { return listed(signals, strings.ToUpper(signal)) }
+	return len(words) > 2 && words[0] == "trap" && !listed("- -p", actionOf(words)) && slices.ContainsFunc(words[2:], isMeant)
+}
+
+func actionOf(trap []string) string {
+	if trap[1] == "--" {
+		return trap[2]
+	}
+	return trap[1]
+}
+
+func sourcesFile(s *syntax.Stmt) bool {
+	words := wordsOf(s)
+	return len(words) > 0 && listed(". source", words[0])
+}
+
+// traps says which traps a script sets.
+type traps struct {
+	handlesExit, handlesError bool
+	handlesTerm, ignoresTerm  bool
+	areUnknown                bool // it runs code from elsewhere, which may set any
+}
+
+func trapsOf(file *syntax.File) (t traps) {
+	for node := range syntax.Preorder(file) {
+		s, isStatement := node.(*syntax.Stmt)
+		if !isStatement {
+			continue
+		}
+		words := wordsOf(s)
+		t.handlesExit = t.handlesExit || setsTrap(words, exitSignals)
+		t.handlesError = t.handlesError || setsTrap(words, "ERR")
+		t.areUnknown = t.areUnknown || sourcesFile(s) || programOf(s) == "eval"
+		if setsTrap(words, termSignals) {
+			t.handlesTerm = t.handlesTerm || actionOf(words) != ""
+			t.ignoresTerm = t.ignoresTerm || actionOf(words) == ""
+		}
+	}
+	return t
+}
+
+func (t traps) needStopHandler() bool { return (t.handlesExit || t.areUnknown) && !t.handlesTerm }
+
+// stopHandler lets SIGTERM run the EXIT trap with $? = 143, but only after the script's programs have ended: with train & wait, that trap
+// must not delete the folder into which train still saves. The shell cannot tell when they have, so it stops itself, and
+// process.Stop.ResumeShell continues it.
+const stopHandler = `trap '{ [ ! -e "${LANJOBS_STOP-}" ] || kill -STOP $$; } 2>/dev/null; exit 143' TERM; `
+
+// HasStopHandler reports whether Checked gives a stage's script the handler with which its shell stops itself at SIGTERM.
+func HasStopHandler(st *task.StageSpec) bool {
+	if !ChecksPipes(st) {
+		return false
+	}
+	file := parseToCheck(Normalized(st.Run))
+	return file != nil && trapsOf(file).needStopHandler()
+}
 
 // SavingTrap returns the line, counted from 1, of a trap that saves a checkpoint after the stop signal without --at-stop. It returns 0 if
 // the script has none.
@@ -33,12 +100,10 @@ func SavingTrap(script string) int {
 
 // actionAtStop returns what a command sets as the trap for SIGTERM or for the exit, or nil.
 func actionAtStop(words []string) *syntax.File {
-	words = slices.DeleteFunc(words, func(word string) bool { return word == "--" })
-	isStop := func(signal string) bool { return listed("TERM SIGTERM 15 EXIT 0", strings.ToUpper(signal)) }
-	if len(words) < 3 || words[0] != "trap" || !slices.ContainsFunc(words[2:], isStop) {
+	if !setsTrap(words, termSignals+" "+exitSignals) {
 		return nil
 	}
-	return parseToCheck(words[1])
+	return parseToCheck(actionOf(words))
 }
 
 // savesCheckpoint also follows the calls of functions, and removes those from unread.
