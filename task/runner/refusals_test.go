@@ -113,7 +113,6 @@ func (c stopCase) check(t *testing.T, p *place, spec *task.Spec, program string)
 	t.Helper()
 	b := newTestRunner(t)
 	st := &spec.Stages[0]
-	st.Strict = true // for the shell auto
 	st.Shell = "sh"
 	st.Env = append(st.Env, task.KV{Name: "TASK", Value: program})
 	st.Lease.StopGrace = task.Hour

@@ -222,7 +222,8 @@ func (s *setups) make(ctx context.Context, o *setupOrder) (log string, err error
 	}
 	r.wg.Go(s.sweep)
 	run := &attempt{x: setupRunOf(o.attempt.x), record: &record{Assignment: o.attempt.record.Assignment, SetupKey: o.key, SetupRun: true,
-		Image: o.stage.Image, image: o.attempt.record.image, masker: o.attempt.record.masker, StrictShell: shell.IsStrict(&o.request.Stage)}}
+		Image: o.stage.Image, image: o.attempt.record.image, masker: o.attempt.record.masker}}
+	run.record.noteShell(&o.request.Stage)
 	if err := r.admit(run); err != nil {
 		return "", err
 	}

@@ -19,10 +19,14 @@ func (r *Runner) HandlesSIGTERM(x task.ExecutionID) bool {
 	r.mu.Lock()
 	pid := 0
 	parent := 0
+	script := "" // while its shell runs, the handler is ours, and saves nothing
 	if a := r.attempts[x]; a != nil && !a.ended {
 		pid = a.pid
 		if pid != 0 {
 			parent = a.record.InitPid
+		}
+		if a.record.HasStopHandler {
+			script = a.record.paths(r.cfg).Script
 		}
 	}
 	r.mu.Unlock()
@@ -31,6 +35,10 @@ func (r *Runner) HandlesSIGTERM(x task.ExecutionID) bool {
 	}
 	if parent != 0 {
 		pid = oldestChild(parent)
+	}
+	arguments, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)) // the process may have ended
+	if script != "" && bytes.Contains(arguments, []byte(script)) {
+		return false
 	}
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	return err == nil && catches(status, syscall.SIGTERM)

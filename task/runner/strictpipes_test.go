@@ -16,13 +16,15 @@ func TestPipelineThatCutsASubshellFailsASuccess(t *testing.T) {
 	needPrograms(t, "bash", "yes")
 	b := newTestRunner(t)
 	for text, line := range map[string]string{
-		"( n=$(grep x /dev/null | wc -l); echo $n ) & wait":           "1",
-		"one() {\n  yes | head -1\n  echo total\n}\none & one & wait": "2",
-		"report() { false | sort; echo rows; }\necho \"$(report)\"":   "1",
-		"count() { false | wc -l; }\n( count; echo more ) & wait":     "1",
-		":\nfor f in a b; do\n  false |\n    cat\ndone &\nwait":       "",
-		":\n(\n  :\n  n=$(false | wc -l)\n  echo $n\n) &\nwait":       "4",
-		"cat <(false | cat; echo more)":                               "1",
+		"( n=$(grep x /dev/null | cat); echo $n ) & wait":               "1",
+		"one() {\n  false | head -1\n  echo total\n}\none & one & wait": "2",
+		"report() { false | sort; echo rows; }\necho \"$(report)\"":     "1",
+		"count() { false | wc -l; }\n( count; echo more ) & wait":       "1",
+		":\nfor f in a b; do\n  false |\n    cat\ndone &\nwait":         "",
+		":\n(\n  :\n  n=$(false | wc -l)\n  echo $n\n) &\nwait":         "4",
+		"set -o pipefail; ( false | cat; echo more ) & wait":            "1",
+		"#!/usr/bin/env bash\n( false | cat; echo more ) & wait":        "2",
+		"cat <(false | cat; echo more)":                                 "1",
 	} {
 		_, e := b.run(inStrictShell(text))
 		if o := e.Outcome; o.ExitCode != task.DataError || !strings.Contains(o.Message, line+" of run has failed in a subshell") {
@@ -33,6 +35,7 @@ func TestPipelineThatCutsASubshellFailsASuccess(t *testing.T) {
 		`echo "$(grep x /dev/null | wc -l)"`,
 		"count() { false | wc -l; }\necho \"$(count)\"",
 		"false | cat & wait",
+		"( yes | head -1; n=$(grep x /dev/null | wc -l); echo $n ) & wait",
 		"( { false || true; } | cat; echo more ) & wait",
 		"( false | cat; echo more ) || true",
 		"if ( false | cat; echo more ); then :; fi",
@@ -59,7 +62,7 @@ func TestOnlyASilentFailureIsAdvisedToBeIgnored(t *testing.T) {
 		"( ls /missing | cat; echo a ) & wait": false,
 	} {
 		_, e := b.run(inStrictShell(text))
-		if got := e.Outcome.Message; !strings.Contains(got, "line 1") || strings.HasSuffix(got, "shell: sh") != want {
+		if got := e.Outcome.Message; !strings.Contains(got, "line 1") || strings.HasSuffix(got, pipeFix) != want {
 			t.Errorf("%s: got %q; want the advice: %t", text, got, want)
 		}
 	}

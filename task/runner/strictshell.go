@@ -17,6 +17,13 @@ import (
 	"lanjobs/task/text/lazy"
 )
 
+// noteShell records what the shell of a task or a setup script does.
+func (r *record) noteShell(stage *task.StageSpec) {
+	r.StrictShell = shell.IsStrict(stage)
+	r.ChecksPipes = shell.ChecksPipes(stage)
+	r.HasStopHandler = shell.HasStopHandler(stage)
+}
+
 // judgeShell explains the failures of the strict shell, for a task or a setup script. A variable that the script itself lacks fails it
 // permanently, even after exit code 0: the error may have ended only a subshell. So does a pipeline that has cut a subshell short.
 func (r *Runner) judgeShell(a *attempt, exit *guard.Exit, o task.Outcome) task.Outcome {

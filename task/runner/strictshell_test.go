@@ -12,7 +12,6 @@ import (
 
 func inStrictShell(text string) *task.Spec {
 	spec := script(text)
-	spec.Stages[0].Strict = true
 	spec.Stages[0].Shell = "auto"
 	return spec
 }
@@ -24,8 +23,8 @@ func TestRightScriptsThatBreakNameAFixThatWorks(t *testing.T) {
 	b := newTestRunner(t)
 	activate := b.file("activate", "OLD=$CONDA_BACKUP\n")
 	for _, c := range []struct{ script, message, fixed, prints string }{
-		{"yes | head -1", "line 1 of run still wrote", "{ yes || true; } | head -1", "y\n"},
-		{":\nn=$(grep x /dev/null | cat); echo $n.", "line 2 of run has failed", "n=$({ grep x /dev/null || true; } | cat); echo $n.", ".\n"},
+		{"yes | tee /dev/null | head -1", "SIGPIPE in line 1 of run", "yes | { tee /dev/null || true; } | head -1", "y\n"},
+		{":\nn=$(grep x /dev/null | cat); echo $n.", "grep has failed in a pipe (line 2 of run)", "n=$({ grep x /dev/null || true; } | cat); echo $n.", ".\n"},
 		{"LIBS=src:$LIBS; echo $LIBS", "${LIBS:-}", "LIBS=src:${LIBS:-}; echo $LIBS", "src:\n"},
 		{"echo row $EXTRA & wait", "EXTRA is not set (line 1 of run)", "set +u; echo row $EXTRA & wait", "row\n"},
 		{"echo a$LANJOBS_RANGE_END", "no such value", "echo a${LANJOBS_RANGE_END:-}", "a\n"},
@@ -36,7 +35,7 @@ func TestRightScriptsThatBreakNameAFixThatWorks(t *testing.T) {
 		}
 		inSh := inStrictShell(c.script)
 		inSh.Stages[0].Shell = "sh"
-		for _, spec := range []*task.Spec{script(c.script), inSh, inStrictShell(c.fixed)} {
+		for _, spec := range []*task.Spec{inSh, inStrictShell(c.fixed)} {
 			if x, e := b.run(spec); e.Outcome.Full() != "exit 0" || b.log(x, "") != c.prints {
 				t.Errorf("%+v: got %+v and %q, want %q", spec.Stages[0], e.Outcome, b.log(x, ""), c.prints)
 			}
@@ -80,20 +79,14 @@ func TestMessageForAnUnsetVariableHasNoValue(t *testing.T) {
 	}
 }
 
-func TestStrictSetupFailsAndGetsNoFolderOfALenientOne(t *testing.T) {
+func TestSetupRunsInTheStrictShell(t *testing.T) {
 	tier.Medium(t)
 	needPrograms(t, "bash")
 	b := newTestRunner(t)
-	for setup, want := range map[string]string{"false | cat": "line 1 of setup has failed", ": $(echo $UNSET)": "UNSET is not set (line 1 of setup)"} {
+	for setup, want := range map[string]string{"false | cat": "in a pipe (line 1 of setup)", ": $(echo $UNSET)": "UNSET is not set (line 1 of setup)"} {
 		spec := command("true")
 		spec.Stages[0].Setup = setup
-		if _, e := b.run(spec); e.Outcome.Full() != "exit 0" {
-			t.Errorf("%s in a stored job: got %s", setup, e.Outcome.Full())
-		}
-		strict := command("true")
-		strict.Stages[0].Setup = setup
-		strict.Stages[0].Strict = true
-		if _, e := b.run(strict); e.Outcome.End != task.EndSetupFailed || !strings.Contains(e.Outcome.Message, want) {
+		if _, e := b.run(spec); e.Outcome.End != task.EndSetupFailed || !strings.Contains(e.Outcome.Message, want) {
 			t.Errorf("%s: got %s, want a failed setup with %q", setup, e.Outcome.Full(), want)
 		}
 	}

@@ -10,23 +10,48 @@ import (
 	"lanjobs/task/system/systemtest/tier"
 )
 
-func TestStopRunsAnExitTrapOnlyAfterTheScriptsOwnTrap(t *testing.T) {
+func TestStopRunsTheExitTrapAfterThePrograms(t *testing.T) {
 	tier.Medium(t)
 	t.Parallel()
 	needPrograms(t, "bash")
-	const work = `trap 'echo "code $?"' EXIT; sh -c 'echo > "$OUT/ready"; exec sleep 600'; echo on`
-	for text, want := range map[string]string{work: "", `trap 'exit 143' TERM; ` + work: "code 143\n"} {
-		p, b := newPlace(t), newTestRunner(t)
-		spec := p.spec(text)
-		spec.Stages[0].Strict = true
-		spec.Stages[0].Shell = "auto"
-		spec.Stages[0].Lease.StopGrace = task.Hour
-		x := b.start(spec, far())
-		p.wait("ready")
-		b.r.Stop(x, task.StopDrain, task.Hour)
-		if e := b.exit(x); e.Outcome.End != task.EndDrained || b.log(x, "stdout") != want {
-			t.Errorf("%s: got %s and %q, want a drain and %q", text, e.Outcome.Full(), b.log(x, "stdout"), want)
-		}
+	const (
+		exitTrap = `trap 'echo "code $?"' EXIT; `
+		// The saver has another name, because a shell gets no time. It saves when the test allows it.
+		saver = `cat > "$OUT/saver" <<'END'
+trap 'echo > "$OUT/saving"; read go < "$OUT/gate"; echo saved >> "$OUT/log"; exit 0' TERM
+echo > "$OUT/ready"; while :; do sleep 0.05; done
+END
+echo 'exec -a saver sh "$OUT/saver"' > "$OUT/save"; exec >> "$OUT/log"; `
+	)
+	for name, text := range map[string]string{
+		"in the foreground":       exitTrap + `bash "$OUT/save"; echo on`,
+		"in the background":       exitTrap + `bash "$OUT/save" & wait; echo on`,
+		"behind another shell":    exitTrap + `sh -c 'bash "$OUT/save" & wait'; echo on`,
+		"in a pipe":               exitTrap + `bash "$OUT/save" | cat; echo on`,
+		"under timeout":           exitTrap + `timeout 1h bash "$OUT/save"; echo on`,
+		"beside a deaf helper":    exitTrap + `(trap '' TERM; exec sleep 600) & bash "$OUT/save"; echo on`,
+		"a trap of another file":  "cat > lib <<'END'\n" + exitTrap + "\nEND\n" + `. ./lib; bash "$OUT/save" & wait; echo on`,
+		"its own trap and a pipe": exitTrap + `trap 'exit 143' TERM; bash "$OUT/save" | cat; echo on`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if strings.Contains(text, "timeout") {
+				needPrograms(t, "timeout")
+			}
+			p, b := newPlace(t), newTestRunner(t)
+			mkfifo(t, p.out+"/gate")
+			spec := p.spec(saver + text)
+			spec.Stages[0].Shell = "auto"
+			spec.Stages[0].Lease.StopGrace = task.Hour
+			x := b.start(spec, far())
+			p.wait("ready")
+			b.r.Stop(x, task.StopDrain, task.Hour)
+			p.wait("saving")
+			p.gate()
+			if e := b.exit(x); e.Outcome.End != task.EndDrained || p.read("log") != "saved\ncode 143\n" {
+				t.Errorf("got %s and %q, want a drain, and the trap after the save", e.Outcome.Full(), p.read("log"))
+			}
+		})
 	}
 }
 

@@ -37,6 +37,18 @@ func (in *containerInit) noteMembers() {
 	if in.command.SavesAfterStop { // while the last look is still true
 		in.stop.members.TermTimed()
 	}
+	if in.command.HasStopHandler {
+		in.stop.members.ExpectRestingShell()
+		go in.stop.members.ResumeShell(in.pauseUntil(in.stop.until))
+	}
+}
+
+// pauseUntil returns a function that waits a moment, and reports whether there is time left.
+func (in *containerInit) pauseUntil(end time.Duration) func() bool {
+	return func() bool {
+		<-in.clock.After(waitPoll)
+		return in.clock.Awake() < end
+	}
 }
 
 // finishHandlers gives the other programs of a stopped command the rest of its grace period.
@@ -48,10 +60,7 @@ func (in *containerInit) finishHandlers() {
 		return
 	}
 	sleep := func(d time.Duration) { <-in.clock.After(d) }
-	stop.members.Finish(func() bool {
-		sleep(waitPoll)
-		return in.clock.Awake() < stop.until
-	})
+	stop.members.Finish(in.pauseUntil(stop.until))
 	allEnd := in.command.SavesAfterStop && process.AllEnd(listOthers, sleep)
 	in.mu.Lock()
 	defer in.mu.Unlock()

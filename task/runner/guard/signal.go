@@ -21,6 +21,9 @@ func (g *guard) sendTerm(a *attempt) {
 	if a.launch.savesAfterStop() { // while the last look is still true
 		a.stop.members.TermTimed()
 	}
+	if a.launch.HasStopHandler {
+		go g.resumeShell(a, a.stop.members)
+	}
 }
 
 // sendFreeze stops the processes of a task where they are.
