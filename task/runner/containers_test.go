@@ -278,7 +278,7 @@ func containerOutOfMemory(t *testing.T, podman *podmantest.Podman) {
 		t.Skip("podman cannot limit memory here")
 	}
 	b := newTestRunner(t)
-	const greedy = "busybox dd if=/dev/zero bs=200M count=1 | cat > /dev/null"
+	const greedy = "set +o pipefail; busybox dd if=/dev/zero bs=200M count=1 | cat > /dev/null"
 	limited := func(text string) *task.Spec {
 		return withResources(inImage(script(text)), task.Resources{MemoryMB: 96})
 	}

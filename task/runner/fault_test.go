@@ -91,7 +91,9 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 		{greedy + " | wc -c", task.EndOutOfMemory, task.NeedMemory},
 		{"dd if=/dev/zero bs=64M count=1 | wc -c", task.EndExited, ""},
 	} {
-		_, e := b.run(script(c.script))
+		spec := script(c.script)
+		spec.Stages[0].Shell = "sh" // which hides a kill in a pipe
+		_, e := b.run(spec)
 		if o := e.Outcome; c.end != "" && o.End != c.end || o.Lacks.Kind != c.lacks || c.lacks != "" && e.Usage.PeakMB < 100 {
 			t.Errorf("%s: %#v, peak %d MiB", c.script, o, e.Usage.PeakMB)
 		}
@@ -99,6 +101,7 @@ func TestKillForTheMemoryOfTheMachineIsItsFault(t *testing.T) {
 	// The loop ignores the death of its program, which has filled its memory through small pages.
 	x := b.startBatch(func(s *task.StageSpec) {
 		s.Run = eachItem(`case $f in */1*) head -c 500M /dev/zero | tail | wc -c;; esac`)
+		s.Shell = "sh"
 	})
 	if o := b.exit(x).Outcome; o.End != task.EndOutOfMemory || o.Lacks.Kind != task.NeedMemory || len(b.backend.steps) != 2 {
 		t.Errorf("a batch: %#v after the items %v", o, b.backend.steps)

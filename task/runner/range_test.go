@@ -28,7 +28,7 @@ func TestEnvironmentOfAnAssignment(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	x, _ = b.run(script(`echo "${LANJOBS_RANGE_START-unset}${LANJOBS_RANGE_END-unset}"`))
-	if got := b.log(x, ""); got != "\n" {
+	if got := b.log(x, ""); got != "unsetunset\n" {
 		t.Errorf("without a range: %q", got)
 	}
 }

@@ -120,7 +120,7 @@ func TestSetupFolderDependsOnWhatTheScriptGets(t *testing.T) {
 	})
 	envFile := b.file("vars", "")
 	spec := func(change func(*task.StageSpec)) *task.Spec {
-		return b.job(`cat needs > "$LANJOBS_SETUP_DIR/made"; echo "$A$LANJOBS_SHARD" >> "$LANJOBS_SETUP_DIR/made"`, `cat "$LANJOBS_SETUP_DIR/made"`, func(s *task.StageSpec) {
+		return b.job(`cat needs > "$LANJOBS_SETUP_DIR/made"; echo "${A-}${LANJOBS_SHARD-}" >> "$LANJOBS_SETUP_DIR/made"`, `cat "$LANJOBS_SETUP_DIR/made"`, func(s *task.StageSpec) {
 			s.Files, s.EnvFiles = []task.File{{Name: "needs", Data: []byte("a")}}, []string{envFile}
 			s.Env = append(s.Env, task.KV{Name: "OUT", Value: "${LANJOBS_EXECUTION_ID}"})
 			change(s)

@@ -39,13 +39,17 @@ func TestPipelineThatCutsASubshellFailsASuccess(t *testing.T) {
 		"( { false || true; } | cat; echo more ) & wait",
 		"( false | cat; echo more ) || true",
 		"if ( false | cat; echo more ); then :; fi",
-		"( false | cat; echo more ) & wait $! || :",
-		"set +e; ( set -e; false | cat; echo more ); echo $?",
 		"( set +e; false | cat; echo more ) & wait",
 		`echo "$(false | cat)" "$(true | cat; echo more)"`,
 	} {
 		if x, e := b.run(inStrictShell(text)); e.Outcome.Full() != "exit 0" || b.log(x, "stderr") != "" {
 			t.Errorf("%s: got %s and %q, want a quiet success", text, e.Outcome.Full(), b.log(x, "stderr"))
+		}
+	}
+	// These scripts handle the failure of a subshell. Its log still names the program that has ended it.
+	for _, text := range []string{"( false | cat; echo more ) & wait $! || :", "set +e; ( set -e; false | cat; echo more ); echo $?"} {
+		if _, e := b.run(inStrictShell(text)); e.Outcome.Full() != "exit 0" {
+			t.Errorf("%s: got %s, want a success", text, e.Outcome.Full())
 		}
 	}
 }
