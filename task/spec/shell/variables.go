@@ -65,7 +65,7 @@ type use struct {
 
 // otherSessions are programs whose shell has its own sessionVariables.
 const (
-	otherSessions    = "sudo doas su runuser ssh docker podman"
+	otherSessions    = "doas sudo su runuser ssh docker podman"
 	sessionVariables = "HOME USER LOGNAME PWD"
 )
 
