@@ -4,6 +4,7 @@ package compat
 
 import (
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -57,7 +58,7 @@ func TestFilesThatReleasesKeepStayUsable(t *testing.T) {
 			t.Errorf("%q have run again", items)
 		}
 
-		_, diag, code := d.Try(stampLetter("second")...)
+		_, diag, code := d.Try(slices.Insert(stampLetter("second"), 1, "--sync")...) // only the receipt tells of the first change
 		letter := repo.ReadText(t, d.Cwd, "letter.txt")
 		if code == exit.Done || letter != "a letter\nfirst\n" || !strings.Contains(diag, "--second-pass") {
 			t.Errorf("a second change in place exits with %d and leaves %q, want it refused:\n%s", code, letter, diag)
