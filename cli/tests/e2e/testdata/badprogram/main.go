@@ -9,7 +9,7 @@ import (
 
 var (
 	version string
-	mark    = "\x00the level of this lanjobs:\x10"
+	mark    = "\x00the level of this lanjobs:\x11"
 	fault   string // "mute" makes even the command version fail
 )
 
