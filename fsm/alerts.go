@@ -278,6 +278,8 @@ func (c *SetChannel) apply(s *State) Result {
 		ch.By = event.By
 		if c.URL != nil && *c.URL != ch.URL.Reveal() {
 			ch.URL, ch.Problem = task.SecretURL(*c.URL), ""
+			_, runsJob := ch.JobFile()
+			ch.Strict = runsJob && s.Nodes.MayAdopt()
 		}
 		if c.Min != nil {
 			ch.Min = *c.Min

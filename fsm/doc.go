@@ -81,6 +81,7 @@
 //	retry.go          which shards a retry runs again, and how it takes turns with the runs of a schedule
 //	retry_keep.go     which finished shards a retry keeps, and how they find their items in a new list
 //	update.go         which changes of its spec a job accepts in a retry
+//	adopt.go          giving today's defaults to the jobs, schedules and channels of earlier releases
 //	jobactions.go     SetJob and ExpireJob, and the deduplication of users' requests
 //
 // Schedules:

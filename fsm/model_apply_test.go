@@ -15,6 +15,8 @@ func (m *model) apply(c Command) (ok bool, answer string) {
 	switch c := c.(type) {
 	case *RaiseLevel:
 		return true, ""
+	case *AdoptSpec:
+		return m.adopt(c), ""
 	case *InitCluster:
 		m.cluster = true // random histories use only one cluster id
 		return true, ""

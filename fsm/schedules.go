@@ -85,6 +85,11 @@ func (ss *Schedules) index() {
 // All returns all schedules, sorted by name.
 func (ss *Schedules) All() []*Schedule { return ss.list }
 
+// Specs returns the specs of all schedules. The caller must not modify them.
+func (ss *Schedules) Specs() []*task.Spec {
+	return task.Map(ss.list, func(sc *Schedule) *task.Spec { return &sc.Spec.Spec })
+}
+
 // Get returns the schedule with the given name, or nil.
 func (ss *Schedules) Get(name string) *Schedule {
 	if i, found := ss.find(name); found {

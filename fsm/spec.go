@@ -440,6 +440,12 @@ func SplitIntoParts(c Command) (parts []*PutSpecPart, last Command) {
 		rest.Spec = nil
 		rest.Parts = len(c.Spec)
 		last = &rest
+	case *AdoptSpec:
+		rest := *c
+		spec = c.Spec
+		rest.Spec = nil
+		rest.Parts = len(c.Spec)
+		last = &rest
 	}
 	if len(spec) <= 2*partSize {
 		return nil, c

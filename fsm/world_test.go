@@ -135,6 +135,11 @@ func (w *world) command() Command {
 	if w.upgraded && w.one(8) {
 		return w.cancelOrKeep()
 	}
+	if w.upgraded && w.one(12) {
+		if c := w.adopt(); c != nil {
+			return c
+		}
+	}
 	total := 0
 	for _, k := range kinds {
 		total += k.weight

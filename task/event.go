@@ -124,6 +124,9 @@ const (
 	EventUpgradeTry    EventKind = "upgrade.try"  // a machine got its turn to restart with the new program
 	EventUpgradeKeep   EventKind = "upgrade.keep" // the machine has been healthy with it for long enough
 	EventUpgradeFail   EventKind = "upgrade.fail"
+
+	// EventDefaultsChange names one thing that changes for the job, schedule or channel of an earlier release. To says which of those it is.
+	EventDefaultsChange EventKind = "defaults.change"
 )
 
 var EventKinds = []EventKind{
@@ -137,5 +140,5 @@ var EventKinds = []EventKind{
 	EventScheduleSkip, EventScheduleQueue, EventSchedulePause, EventScheduleResume, EventScheduleRemove, EventQueueSet,
 	EventQueueRemove, EventAlertOpen, EventAlertClose, EventAlertAck, EventChannelSet, EventChannelRemove, EventSilenceSet,
 	EventSilenceEnd, EventRuleSet, EventNotifyStart, EventNotifyEnd,
-	EventUpgradeStart, EventUpgradeCancel, EventUpgradeTry, EventUpgradeKeep, EventUpgradeFail,
+	EventUpgradeStart, EventUpgradeCancel, EventUpgradeTry, EventUpgradeKeep, EventUpgradeFail, EventDefaultsChange,
 }

@@ -21,16 +21,6 @@ func specsWithAndWithoutEmptyFolders() (with, without *Spec) {
 	return with, without
 }
 
-func TestLenientSpecHasNoEmptyFolders(t *testing.T) {
-	with, want := specsWithAndWithoutEmptyFolders()
-	if got := with.Lenient(); !reflect.DeepEqual(got, want) {
-		t.Errorf("the lenient spec is %+v, want %+v", got, want)
-	}
-	if original, _ := specsWithAndWithoutEmptyFolders(); !reflect.DeepEqual(with, original) {
-		t.Errorf("Lenient has changed its receiver to %+v", with)
-	}
-}
-
 func TestEmptyFoldersCountOnlyForTheExactDigest(t *testing.T) {
 	with, without := specsWithAndWithoutEmptyFolders()
 	for _, p := range []Purpose{ForDigest, ForKey, ForTwin, ForOtherList, ForSync, ForAlert, ForSpeed} {

@@ -64,8 +64,6 @@ type Spec struct {
 	BuiltIn bool              `json:"-"` // the job is a recipe
 	// Incidental has the input files that are sent only because a node_modules keeps its hidden folders. They outdate no result of --sync.
 	Incidental map[string]bool `json:"-"`
-	// Displaced has the values that the strict defaults have replaced, by the names of the stages. Lenient brings them back.
-	Displaced map[string]LenientTerms `json:"-"`
 }
 
 type JobState string

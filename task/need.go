@@ -85,6 +85,9 @@ func (s *Spec) HasImage() bool {
 	return slices.ContainsFunc(s.Stages, func(st StageSpec) bool { return st.Image != "" })
 }
 
+// WritableImage is the entry of image_args that lets a container write outside its mounts.
+const WritableImage = "--read-only=false"
+
 // ImageFlag returns the value that image_args give a flag of docker or podman, written as "--flag value" or "--flag=value". The last one
 // counts, as it does for them.
 func ImageFlag(args []string, flag string) (value string, given bool) {

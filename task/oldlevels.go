@@ -297,3 +297,10 @@ func inAnyStage(uses func(*StageSpec) bool) func(*Spec) bool {
 		return false
 	}
 }
+
+// StrictDefaults is the feature of a job with the defaults that 0.14.0 has brought. See StageSpec.Strict.
+var StrictDefaults = Feature{Key: "a job with the strict defaults", Level: 16, Used: func(s *Spec) bool {
+	return s.StartsNoFollowers || s.KeepsResults || s.Umask != 0 || slices.ContainsFunc(s.Stages, func(st StageSpec) bool {
+		return st.Strict || st.KeepsWritten || st.WorkdirIsCallers || st.GuardsFiles || len(st.LiteralFiles) > 0
+	})
+}}

@@ -261,6 +261,8 @@ type RestoreView struct {
 	MissingFiles []MissingFiles `json:"missing_files,omitempty"`
 	// Unfetched names the jobs whose results nobody has fetched. No backup holds results.
 	Unfetched []string `json:"-"`
+	// NewDefaults tells a person which schedules get today's defaults, or is empty.
+	NewDefaults string `json:"-"`
 	// FilesProblem says why a restore has not stored all files that the backup holds.
 	FilesProblem string `json:"files_problem,omitempty"`
 }

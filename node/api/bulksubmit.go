@@ -86,7 +86,8 @@ func (r *lineReader) read(line []byte) *submission {
 		if known, err = newSubmission(spec, l.Spec, r.now); err != nil {
 			return refused(err)
 		}
-		known.note, r.same[string(l.Spec)] = note, known
+		known.addNote(note)
+		r.same[string(l.Spec)] = known
 	}
 	if tail := ",\"spec\":" + string(l.Spec) + "}"; bytes.HasSuffix(line, []byte(tail)) {
 		r.tail, r.last = []byte(tail), known

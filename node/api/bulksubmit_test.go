@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/transport"
 )
 
@@ -185,9 +186,9 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 	if err := json.Unmarshal([]byte(specJSON(t, hello)), &with); err != nil {
 		t.Fatal(err)
 	}
-	strict := digestOf(&with)
-	with = *with.Lenient()
-	if bytes.Equal(strict, digestOf(&with)) {
+	strict := with.LedgerDigest()
+	with = *adopttest.Old(&with)
+	if bytes.Equal(strict, with.LedgerDigest()) {
 		t.Error("a strict spec has the digest of a stored one, so a worker would take one for the other")
 	}
 	without = with
@@ -196,7 +197,7 @@ func TestTheDigestIsThatOfTheSpecWithoutItsSource(t *testing.T) {
 		t.Fatal("the source is not in the spec")
 	}
 	data, err := json.Marshal(&without)
-	if got, want := digestOf(&with), sha256.Sum256(data); err != nil || !bytes.Equal(got, want[:]) {
+	if got, want := with.LedgerDigest(), sha256.Sum256(data); err != nil || !bytes.Equal(got, want[:]) {
 		t.Errorf("%x, want %x: %v", got, want, err)
 	}
 }

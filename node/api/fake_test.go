@@ -206,7 +206,7 @@ func (c *cluster) submitSpec(spec *task.Spec) task.JobID {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return c.do(0, &fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprintf("r%d", c.index)), Job: c.nextID(), Spec: data, Digest: digestOf(spec), By: "anna"})[0].Job
+	return c.do(0, &fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprintf("r%d", c.index)), Job: c.nextID(), Spec: data, Digest: spec.LedgerDigest(), By: "anna"})[0].Job
 }
 
 func (c *cluster) nextID() task.JobID {

@@ -89,7 +89,7 @@ func (c *cluster) submitKept(by, text string) task.JobID {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return c.do(1, &fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprint("r", c.index)), Job: c.nextID(), Spec: data, Digest: digestOf(spec), By: by})[0].Job
+	return c.do(1, &fsm.SubmitJob{RequestID: task.RequestID(fmt.Sprint("r", c.index)), Job: c.nextID(), Spec: data, Digest: spec.LedgerDigest(), By: by})[0].Job
 }
 
 // fire starts a run of a schedule, and ends it.

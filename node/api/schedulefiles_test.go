@@ -16,7 +16,7 @@ func TestStatusNamesTheFileThatAScheduleHasLost(t *testing.T) {
 	spec.Home.Node = "n3"
 	spec.Files = []task.File{{Name: "weights.bin", Mode: 0o644, Size: 600_000, Sum: task.Sum(strings.Repeat("a", 64))}}
 	data, _ := spec.CanonicalJSON()
-	submit := fsm.NewSubmitJob(spec, data, digestOf(spec))
+	submit := fsm.NewSubmitJob(spec, data, spec.LedgerDigest())
 	submit.Job = "j1"
 	c.do(0, &submit)
 	isNamed := func() bool {

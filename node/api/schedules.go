@@ -168,7 +168,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 		if c.Spec, err = spec.CanonicalJSON(); err != nil {
 			return nil, err
 		}
-		c.Digest = digestOf(spec)
+		c.Digest = spec.LedgerDigest()
 		if !slices.Equal(origin.PlainValues(spec.Params), origin.PlainValues(stored.Params)) {
 			c.Nominal += task.WithOtherValues
 		}

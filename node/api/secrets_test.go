@@ -1,11 +1,16 @@
 package api
 
 import (
+	"bytes"
+	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 func TestViewersGetOutputOnlyOfJobsWithoutSecrets(t *testing.T) {
@@ -46,25 +51,70 @@ func TestViewersGetNoTailThatAnEarlierReleaseMayHaveStored(t *testing.T) {
 	c.submit("name: new\nretry: {attempts: 1}\nenv: {PASSWORD: hunter2}\nrun: x\n")
 	var spec task.Spec
 	c.get("/v1/jobs/new/spec?format=json").ok(&spec)
-	old := spec.Lenient()
+	old := adopttest.Old(spec)
 	old.Name = "old"
 	data, err := old.CanonicalJSON()
 	if err != nil {
 		t.Fatal(err)
 	}
-	submit := fsm.NewSubmitJob(old, data, digestOf(old))
+	submit := fsm.NewSubmitJob(old, data, old.LedgerDigest())
 	submit.Job = "jold"
 	c.do(0, &submit)
 	fence := c.grant("n3", submit.Job, 0, 0)[0]
 	c.confirm("n3", fence)
 	c.exit("n3", submit.Job, 0, 0, fence, task.Outcome{End: task.EndExited, ExitCode: 1, Tail: "+ login hunter2\n"})
-	for _, path := range []string{"/v1/jobs/old", "/v1/jobs/old/shards/main/0", "/v1/jobs/old/shards?attempts=1", "/v1/dead"} {
-		for role, want := range map[string]bool{"viewer": false, "operator": true} {
-			if body := c.asClient(role, role, "GET", path, "").body; strings.Contains(body, "hunter2") != want {
-				t.Errorf("%s as %s: got %s, want the tail: %t", path, role, body, want)
+	check := func(when string) {
+		t.Helper()
+		for _, path := range []string{"/v1/jobs/old/shards/main/0", "/v1/jobs/old/shards?attempts=1"} {
+			if body := c.asClient("operator", "operator", "GET", path, "").body; !strings.Contains(body, "hunter2") {
+				t.Errorf("%s, %s as operator: got %s, want the tail", when, path, body)
+			}
+		}
+		for _, path := range []string{"/v1/jobs/old", "/v1/jobs/old/shards/main/0", "/v1/jobs/old/shards?attempts=1", "/v1/dead"} {
+			if body := c.asClient("viewer", "viewer", "GET", path, "").body; strings.Contains(body, "hunter2") {
+				t.Errorf("%s, %s as viewer: got %s, want no tail", when, path, body)
 			}
 		}
 	}
+	check("as stored")
+
+	adopted := adopt.Spec(old)
+	data, _ = adopted.CanonicalJSON()
+	update := func() int {
+		return c.asClient("operator", "operator", "POST", "/v1/jobs/jold/retry", `{"spec":`+string(data)+`}`).status
+	}
+	if status := update(); status != 409 {
+		t.Errorf("an update before the adoption gets %d, want 409", status)
+	}
+	c.do(0, &fsm.RaiseLevel{Level: fsm.Level})
+	c.do(0, &fsm.AdoptSpec{Jobs: []task.JobID{"jold"}, Replaces: old.LedgerDigest(), Spec: data, Digest: adopted.LedgerDigest()})
+	check("after the adoption")
+	if status := update(); status != 200 {
+		t.Errorf("an update after the adoption gets %d, want 200", status)
+	}
+	check("after an update")
+}
+
+func TestAPostedSpecOfAnEarlierReleaseIsAdopted(t *testing.T) {
+	c := newCluster(t)
+	var today task.Spec
+	if err := json.Unmarshal([]byte(specJSON(t, "name: old\nidempotency_key: k\nworkdir: /w\nrun: x\n")), &today); err != nil {
+		t.Fatal(err)
+	}
+	old := adopttest.Old(&today)
+	data, _ := old.CanonicalJSON()
+	s, err := newSubmission(old, data, time.Time{})
+	if err != nil || !bytes.Equal(s.sum, today.LedgerDigest()) || !strings.Contains(s.note, "one attempt") {
+		t.Fatalf("got %+v and the error %v, want today's spec and a note", s, err)
+	}
+	stored := fsm.NewSubmitJob(old, data, old.LedgerDigest())
+	stored.Job = "jold"
+	c.do(0, &stored)
+	c.Read(func(state *fsm.State) {
+		if !s.repeats(state.Jobs.Get("jold")) {
+			t.Error("the same spec does not get the job that has its idempotency key")
+		}
+	})
 }
 
 func TestAnUpdateOpensNoOutputToViewers(t *testing.T) {

@@ -50,7 +50,7 @@ func TestSubmit(t *testing.T) {
 			if j.By != "anna" || j.Request != "q1" || j.Spec.Stages[0].Run != "echo hi" {
 				t.Errorf("job is %+v", j)
 			}
-			if want := digestOf(&j.Spec.Spec); string(want) != j.Spec.Digest {
+			if want := j.Spec.Spec.LedgerDigest(); string(want) != j.Spec.Digest {
 				t.Error("the digest is not that of the spec")
 			}
 		})

@@ -198,7 +198,7 @@ func (l *Leader) TestChannel(ctx context.Context, name string, url task.SecretUR
 	})
 	isUnsaved := url != "" && (ch == nil || ch.URL != url)
 	if isUnsaved {
-		ch = &task.Channel{Name: name, URL: url}
+		ch = &task.Channel{Name: name, URL: url, Strict: true}
 	}
 	switch {
 	case ch == nil:

@@ -84,6 +84,7 @@ func (l *Leader) Lead(ctx context.Context, number uint64) error {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	watch.Go(func() { t.watchAlerts(ctx) })
+	watch.Go(func() { t.adoptStored(ctx) })
 	t.run(ctx)
 	return context.Cause(ctx)
 }

@@ -137,7 +137,7 @@ var sentences = map[task.EventKind]string{
 	task.EventRuleSet: "The alert rule REASON was changed", task.EventNotifyStart: "An alert message is being sent", task.EventNotifyEnd: "Sending an alert message finished",
 	task.EventScheduleRemove: "The schedule JOB was removed", task.EventQueueSet: "A queue was created or changed", task.EventQueueRemove: "The queue REASON was removed",
 	task.EventUpgradeStart: "An upgrade to REASON was started", task.EventUpgradeCancel: "The upgrade to REASON was cancelled", task.EventUpgradeTry: "NODE restarts with version TO",
-	task.EventUpgradeKeep: "NODE keeps version REASON", task.EventUpgradeFail: "The upgrade failed on NODE",
+	task.EventUpgradeKeep: "NODE keeps version REASON", task.EventUpgradeFail: "The upgrade failed on NODE", task.EventDefaultsChange: "The TO JOB has got today's defaults",
 }
 
 // stateVerbs maps a state to the verb that describes entering it, as in "The job waits".

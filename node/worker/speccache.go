@@ -13,20 +13,21 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt"
 )
 
 // errBadSpec means that a job spec from the leader cannot be decoded.
 var errBadSpec = errors.New("this version of lanjobs cannot read the job; upgrade this machine")
 
 // decodeSpec decodes the JSON of a job spec. An unknown field, which a later version has added, gives errBadSpec, because the job would
-// otherwise run as if that key were absent.
+// otherwise run as if that key were absent. The runner knows only today's defaults, and the ledger may still have an older spec.
 func decodeSpec(text string) (*task.Spec, error) {
 	spec, d := new(task.Spec), json.NewDecoder(strings.NewReader(text))
 	d.DisallowUnknownFields()
 	if err := d.Decode(spec); err != nil {
 		return nil, fmt.Errorf("%w (%w)", errBadSpec, err)
 	}
-	return spec, nil
+	return adopt.Spec(spec), nil
 }
 
 // specCache is an LRU cache of job specs, so that starting an attempt needs no request to the leader. Its key is the digest: the spec of a

@@ -20,3 +20,13 @@ func TestUpdatedSpecIsNotCachedUnderTheOldDigest(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRunnerGetsNoOldDefaults(t *testing.T) {
+	spec, err := decodeSpec(`{"name":"old","stages":[{"name":"main","run":"x","image":"alpine","workdir":"/w"}]}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if st := spec.Stages[0]; !st.Strict || len(st.ImageArgs) != 1 {
+		t.Errorf("got the stage %+v, want it strict and with a writable container", st)
+	}
+}

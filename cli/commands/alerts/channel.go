@@ -124,7 +124,7 @@ func channelURL(ctx context.Context, c *command.Call, typed string) (string, err
 	if err != nil {
 		return "", err
 	}
-	spec, diags := jobfile.Load(name, text, jobfile.Options{Lenient: true})
+	spec, diags := jobfile.Load(name, text, jobfile.Options{})
 	if len(diags) > 0 {
 		return "", &exit.Error{Code: exit.BadUsage, Bare: true, Detail: strings.TrimRight(jobfile.Render(name, diags), "\n"), Cause: task.ErrInvalid}
 	}

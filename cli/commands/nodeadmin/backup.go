@@ -262,6 +262,7 @@ func showContents(c *command.Call, backup *transport.Backup, foot ...string) err
 	if len(v.MissingFiles) > 0 {
 		lines = append(lines, strings.Split(missingText(v.MissingFiles), "\n")...)
 	}
+	warnOfNewDefaults(c, v)
 	return c.Screen.Show(screen.Answer{Value: v, Names: []string{v.Cluster}, Head: lines, Foot: foot})
 }
 
@@ -312,15 +313,16 @@ func runBackupRestore(ctx context.Context, c *command.Call) error {
 		Hint: "Submit the job files of those schedules again."}
 }
 
-// confirmRestore lists the machines and clients that the restored cluster will accept, and asks for confirmation. Only the user knows whether
-// any of them were removed after the backup was made.
+// confirmRestore names the schedules that change. It lists the machines and clients that the restored cluster will accept, and asks for
+// confirmation. Only the user knows whether any of them were removed after the backup was made.
 func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how recovery.How) error {
-	if !c.MayAsk() {
-		return nil
-	}
 	v, err := c.Host.Nodes.CheckBackup(plain)
 	if err != nil {
 		return err
+	}
+	warnOfNewDefaults(c, v)
+	if !c.MayAsk() {
+		return nil
 	}
 	out := func(name string) bool { return slices.Contains(how.Without, name) }
 	question := fmt.Sprintf("Machines that may come back: %s.\n", screen.OrNone(slices.DeleteFunc(v.Machines, out)))
@@ -328,6 +330,12 @@ func confirmRestore(ctx context.Context, c *command.Call, plain []byte, how reco
 		question += fmt.Sprintf("Clients that keep their access: %s.\n", screen.OrNone(slices.DeleteFunc(v.Clients, out)))
 	}
 	return c.ConfirmIfAsked(ctx, question+"If one of them was removed after the backup, answer n and repeat with --without NAME. Continue?")
+}
+
+func warnOfNewDefaults(c *command.Call, v *transport.RestoreView) {
+	if v.NewDefaults != "" {
+		c.Report.Warn("%s", v.NewDefaults)
+	}
 }
 
 func reportRestored(c *command.Call, v *transport.RestoreView) error {

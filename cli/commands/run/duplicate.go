@@ -77,11 +77,10 @@ func mayHaveSameSize(j *apitype.JobView, spec *task.Spec) bool {
 	return true
 }
 
-// hasSameWork asks the node whether j has the same work hash as spec, and returns false if that fails. It also tries the lenient defaults,
-// because j may predate an upgrade.
+// hasSameWork asks the node whether j has the same work hash as spec, and returns false if that fails.
 func hasSameWork(ctx context.Context, c *command.Call, j *apitype.JobView, spec *task.Spec) bool {
 	sum, err := c.API.Read(ctx, apitype.GetJobSum.At(j.ID))
-	return err == nil && (sum.Work == spec.WorkSum() || sum.Work == spec.Lenient().WorkSum())
+	return err == nil && sum.Work == spec.WorkSum()
 }
 
 // countDuplicatedItems counts the items of spec that j also processes, with the same work and files. This finds a duplicate whose list
@@ -94,9 +93,6 @@ func countDuplicatedItems(ctx context.Context, c *command.Call, j *apitype.JobVi
 	theirs, err := c.API.Read(ctx, apitype.GetJobSpec.At(j.ID))
 	if err != nil {
 		return 0
-	}
-	if !theirs.IsStrict() {
-		spec = spec.Lenient()
 	}
 	if theirs.WorkSumWithoutList() != spec.WorkSumWithoutList() {
 		return 0

@@ -6,7 +6,6 @@ import (
 
 	"lanjobs/cli/client"
 	"lanjobs/cli/terminal/report"
-	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/text/paste"
 )
@@ -25,9 +24,6 @@ func (r *syncRunner) holdBackFollowers(ctx context.Context) error {
 	}
 	r.spec.StartsNoFollowers = true
 	if isFirstJob := r.job == ""; !isFirstJob {
-		return nil
-	}
-	if v := e.call.API.Status(ctx); v != nil && task.LenientWarning(v.Level, v.HeldBackBy) != "" { // the submit drops the mark, and warns
 		return nil
 	}
 	schedules, err := client.Gather(ctx, e.call.API, apitype.ListSchedules)

@@ -70,7 +70,7 @@ func submit(interruptible context.Context, c *command.Call, machine string) (*jo
 		return nil, err
 	}
 	text := fmt.Appendf(nil, jobFile, "node="+machine, sha256.Sum256(input), intask.SelfTestInput)
-	spec, diags := jobfile.Load("-", text, jobfile.Options{Dir: dir, FS: os.DirFS, Lenient: true}) // it must also run in a cluster of two versions
+	spec, diags := jobfile.Load("-", text, jobfile.Options{Dir: dir, FS: os.DirFS})
 	if len(diags) > 0 {
 		return nil, errors.New(jobfile.Render("the test job", diags))
 	}

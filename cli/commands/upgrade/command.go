@@ -13,9 +13,11 @@ import (
 	"lanjobs/cli/command"
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/cli/terminal/screen"
+	"lanjobs/node"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
 	"lanjobs/task/policy/roster"
+	"lanjobs/task/spec/adopt"
 	"lanjobs/task/system/async"
 	"lanjobs/task/system/fileop"
 	"lanjobs/task/text/paste"
@@ -101,6 +103,9 @@ func start(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, h
 	if err != nil {
 		return nil, err
 	}
+	if err := nameOldSchedules(ctx, c, cluster); err != nil {
+		return nil, err
+	}
 	if c.Opt.DryRun {
 		return v, askMachines(ctx, c, v)
 	}
@@ -113,6 +118,29 @@ func start(ctx context.Context, c *command.Call, cluster *apitype.ClusterView, h
 		}
 	}
 	return c.API.Write(ctx, upgrade)
+}
+
+// nameOldSchedules says which schedules the upgrade changes. It reads them itself, because the nodes may all be too old to know.
+func nameOldSchedules(ctx context.Context, c *command.Call, cluster *apitype.ClusterView) error {
+	if cluster.Level >= node.Level {
+		return nil
+	}
+	schedules, err := client.Gather(ctx, c.API, apitype.ListSchedules)
+	if err != nil {
+		return err
+	}
+	var specs []*task.Spec
+	for _, s := range schedules.Items {
+		spec, err := c.API.Read(ctx, apitype.GetScheduleSpec.At(s.Name).Set("no_items", "1"))
+		if err != nil {
+			return err
+		}
+		specs = append(specs, spec)
+	}
+	if notice := adopt.Notice(specs, len(specs)); notice != "" {
+		c.Report.Warn("%s", notice)
+	}
+	return nil
 }
 
 // pollEvery is how often the command asks how far the upgrade is.
@@ -175,10 +203,16 @@ func news(before, now *apitype.UpgradeView) (lines []string) {
 	}
 	changedTo(task.StepDone, "✓ %s is healthy with %s")
 	changedTo(task.StepTrial, "  %s restarts with %s …")
-	if now.State == task.UpgradeRunning && now.Hint != "" && now.Hint != before.Hint {
-		lines = append(lines, "lanjobs: "+exit.Sentence(now.Sentence), exit.Indent+now.Hint)
+	if hint := stepOf(now); now.State == task.UpgradeRunning && hint != "" && hint != stepOf(before) {
+		lines = append(lines, "lanjobs: "+exit.Sentence(now.Sentence), exit.Indent+hint)
 	}
 	return lines
+}
+
+// stepOf returns the hint of an upgrade without what nameOldSchedules says.
+func stepOf(v *apitype.UpgradeView) string {
+	step, _, _ := strings.Cut(v.Hint, adopt.NoticeHead)
+	return strings.TrimSpace(step)
 }
 
 func cancel(ctx context.Context, c *command.Call) (err error) {

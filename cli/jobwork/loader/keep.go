@@ -40,7 +40,7 @@ func (l *Loader) KeepSetValues(ctx context.Context, old, spec *task.Spec) (rever
 	}
 	options := l.Options(ctx, spec.Dir)
 	options.Set = set
-	options.Lenient = !spec.IsStrict()
+	options.IsStored = true                                   // it has been checked
 	options.Earlier = func(string) *task.Spec { return spec } // for its values
 	again, diags := jobfile.Load(spec.Name, []byte(file), options)
 	if len(diags) > 0 {

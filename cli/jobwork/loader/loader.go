@@ -125,7 +125,7 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 	if isRunOfSchedule { // the file is a part of a stored schedule, and nobody is there to correct it
 		text = []byte(jobfile.Migrated(string(text)))
 	}
-	jobs, diags := l.loadForLevel(ctx, f.Name, text, options)
+	jobs, diags := jobfile.LoadAll(f.Name, text, options)
 	for i, job := range jobs {
 		job.Spec.Dir, job.Spec.BuiltIn = f.Dir, f.IsRecipe
 		jobs[i].Notes = append(job.Notes, jobtext.Notes(job.Writing)...)
@@ -137,30 +137,6 @@ func (l *Loader) LoadFile(ctx context.Context, f *File, values map[string]string
 		}
 	}
 	return jobs, diags
-}
-
-// loadForLevel loads a job file. What only the strict defaults refuse is no error in a cluster that cannot have them yet: its older
-// members may lack what the error advises.
-func (l *Loader) loadForLevel(ctx context.Context, name string, text []byte, options jobfile.Options) ([]jobfile.Job, []task.Diagnostic) {
-	jobs, diags := jobfile.LoadAll(name, text, options)
-	if len(diags) == 0 || l.Local {
-		return jobs, diags
-	}
-	options.Lenient = true
-	lenient, remaining := jobfile.LoadAll(name, text, options)
-	if len(remaining) > 0 {
-		return jobs, diags
-	}
-	status := l.Call.API.Status(ctx)
-	if status == nil {
-		return jobs, diags
-	}
-	warning := task.LenientWarning(status.Level, status.HeldBackBy)
-	if warning == "" {
-		return jobs, diags
-	}
-	l.Call.Report.WarnOnce("lanjobs: " + warning)
-	return lenient, nil
 }
 
 // LoadText returns the jobs of a job file, or one error that lists all its mistakes. It returns at once if ctx ends.

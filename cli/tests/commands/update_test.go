@@ -12,6 +12,7 @@ import (
 	"lanjobs/cli/terminal/exit"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/given"
 	"lanjobs/task/spec/recipe"
 )
@@ -163,7 +164,7 @@ func TestFilmWithoutHintsKeepsItsKeyAndIsUpdated(t *testing.T) {
 		return &b.api.jobs[len(b.api.jobs)-1].spec
 	}
 	stored := submit()
-	*stored = *stored.Lenient()
+	*stored = *adopttest.Old(stored)
 	stored.BuiltIn = true
 	recipe.FitForUpdate(stored, &task.Spec{}) // as a cluster of level 6 has stored it
 	stored.BuiltIn = false

@@ -13,6 +13,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/adopt"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/recipe"
@@ -175,13 +176,13 @@ func (f *Form) allValues() (values map[string]string, diags []task.Diagnostic) {
 
 // Follow gives the form the stored job that its field "from" names. The form then has that job's file.
 func (f *Form) Follow(earlier *task.Spec) {
-	again := *earlier
+	again := *adopt.Spec(earlier)
 	again.Reader = ""
 	again.Home.Waits = false
 	again.FromRun = false
 	again.StartsNoFollowers = false
 	again.Labels = slices.DeleteFunc(slices.Clone(again.Labels), func(kv task.KV) bool { return (&task.Spec{Labels: []task.KV{kv}}).HasReader() })
-	f.earlier, f.job = &again, []byte(origin.Of(earlier).File())
+	f.earlier, f.job = &again, []byte(origin.Of(&again).File())
 }
 
 // changesNothing reports whether a form asks for the earlier job as it was. That works for any job, also without a job file or its lists.
@@ -198,8 +199,7 @@ func (f *Form) followEarlier(o *jobfile.Options) {
 		}
 		return p
 	})
-	o.Lenient = !kept.IsStrict()
-	o.WasAccepted = true
+	o.IsStored = true
 	o.Earlier, o.Set = func(string) *task.Spec { return &kept }, map[string]string{}
 	for _, kv := range origin.Of(f.earlier).Variables() {
 		o.Set["env."+kv.Name] = kv.Value

@@ -212,13 +212,6 @@ func (v *View) RecentJobs() []apitype.JobView {
 	return out
 }
 
-// Levels returns the cluster's feature level, and the members that keep it from rising.
-func (v *View) Levels() (level int, heldBackBy []string) {
-	var status apitype.ClusterView
-	v.levels(&status)
-	return status.Level, status.HeldBackBy
-}
-
 // levels fills in the cluster's feature level, and the machines whose old version prevents a higher level.
 func (v *View) levels(out *apitype.ClusterView) {
 	out.Level = v.Nodes.Level()

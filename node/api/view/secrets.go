@@ -59,9 +59,8 @@ func (v *View) ShownTail(j *fsm.Job, tail string) string {
 	return tail
 }
 
-// withholdsTails reports whether the caller must not get a job's stored last lines. Only a strict job is sure to have run on machines that
-// mask them.
-func (v *View) withholdsTails(j *fsm.Job) bool { return v.Withholds(j) && !j.Spec.IsStrict() }
+// withholdsTails reports whether the caller must not get a job's stored last lines.
+func (v *View) withholdsTails(j *fsm.Job) bool { return v.Withholds(j) && j.MayHaveUnmaskedTails() }
 
 // shownParams returns a copy of the parameters that the caller may see.
 func (v *View) shownParams(params []task.Param) []task.Param {

@@ -10,13 +10,20 @@ import (
 	"lanjobs/node/monitor/alerts"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/adopt"
 )
+
+// maxSchedulesInHint limits the work for a view that a command asks for twice a second.
+const maxSchedulesInHint = 20
 
 // UpgradeView describes an upgrade for the API.
 func (v *View) UpgradeView(u rollout.Upgrade) apitype.UpgradeView {
 	out := apitype.UpgradeView{State: u.State(), Version: u.Version, By: u.By, Since: WallTime(u.Since),
 		Programs: append([]task.Program{}, u.Programs...), Machines: []apitype.UpgradeMachineView{}}
 	out.Sentence, out.Hint = why.Upgrade(v.State, &u)
+	if u.State() == task.UpgradeRunning || u.State() == task.UpgradeWaiting { // the command of 0.14.0 prints nothing else that a new node says
+		out.Hint = strings.TrimSpace(out.Hint + "\n" + adopt.Notice(v.Schedules.Specs(), maxSchedulesInHint))
+	}
 	for _, n := range u.Members {
 		out.Machines = append(out.Machines, apitype.UpgradeMachineView{ID: n.Info.ID, Name: n.Name(), System: n.Info.System(), Version: n.Info.Version,
 			Step: u.Step(n), Note: why.UpgradeNote(&u, n)})

@@ -13,9 +13,9 @@ import (
 
 // runJobFile runs a job file to its end, and returns the stages that have had a task, and what the job says about work that was held back.
 // Tasks of the stage "bad" exit with the given code; in a broadcast only that on machine b does.
-func runJobFile(t *testing.T, text string, o jobfile.Options, code int) (ran, said string) {
+func runJobFile(t *testing.T, text string, code int) (ran, said string) {
 	t.Helper()
-	spec, diags := jobfile.Load("job.yaml", []byte("name: t\n"+text), o)
+	spec, diags := jobfile.Load("job.yaml", []byte("name: t\n"+text), jobfile.Options{})
 	if spec == nil {
 		t.Fatal(jobfile.Render("job.yaml", diags))
 	}
@@ -68,24 +68,23 @@ func (c *cluster) upgrade() {
 	}
 }
 
-func TestHeldBackWorkNamesAFixThatGivesTheOldResult(t *testing.T) {
-	for _, c := range []struct{ job, ran, cause, fix string }{
+func TestHeldBackWorkNamesAFixThatLetsItRun(t *testing.T) {
+	for _, c := range []struct{ job, ran, cause, fix, ranFixed string }{
 		{"retry: {attempts: 1}\nstages:\n- {name: bad, run: a}\n- {name: start, when: always, run: a}\n- {name: report, run: a, FIX}",
-			"bad start", "stage report of t was skipped, because the earlier stage bad", "when: always"},
+			"bad start", "stage report of t was skipped, because the earlier stage bad", "when: always", "bad start report"},
 		{"retry: {attempts: 1}\nstages:\n- {name: bad, broadcast: true, success: {at_least: 1}, run: a}\n- {name: clear, broadcast: true, run: a, FIX}",
-			"bad bad bad clear clear", "stage clear of t has left out b, because the earlier stage bad", "when: always"},
+			"bad bad bad clear clear", "stage clear of t has left out b, because the earlier stage bad", "when: always", "bad bad bad clear clear clear"},
 		{"workdir: /srv\nstages:\n- {name: first, run: a, retry: {attempts: 2}}\n- {name: bad, run: a, FIX}",
-			"first bad", "stage bad of t was not tried again", "retry: {attempts: 3}"},
+			"first bad", "stage bad of t was not tried again", "retry: {attempts: 3}", "first bad bad bad"},
 	} {
 		plain := strings.Replace(c.job, ", FIX", "", 1)
-		ran, said := runJobFile(t, plain, jobfile.Options{}, 1)
+		ran, said := runJobFile(t, plain, 1)
 		if ran != c.ran || !strings.HasPrefix(said, c.cause) || !strings.HasSuffix(said, c.fix) {
 			t.Errorf("%s\nruns %q, want %q, and says: %s", plain, ran, c.ran, said)
 		}
-		old, saidOld := runJobFile(t, plain, jobfile.Options{Lenient: true}, 1)
-		fixed, saidFixed := runJobFile(t, strings.Replace(c.job, "FIX", c.fix, 1), jobfile.Options{}, 1)
-		if old == ran || fixed != old || saidOld+saidFixed != "" {
-			t.Errorf("%s\nruns %q with the fix, and %q with the old defaults, and says: %s", plain, fixed, old, saidOld+saidFixed)
+		fixed, saidFixed := runJobFile(t, strings.Replace(c.job, "FIX", c.fix, 1), 1)
+		if fixed != c.ranFixed || saidFixed != "" {
+			t.Errorf("%s\nruns %q with the fix, want %q, and says: %s", plain, fixed, c.ranFixed, saidFixed)
 		}
 	}
 }
@@ -100,7 +99,7 @@ func TestNoFixIsNamedWhereNoDefaultIsTheCause(t *testing.T) {
 		"stages: [{name: bad, run: a, workdir: /srv}]":                       permanent,
 		"stages: [{name: bad, run: a}, {name: page, when: failure, run: a}]": 0,
 	} {
-		if _, said := runJobFile(t, job, jobfile.Options{}, code); said != "" {
+		if _, said := runJobFile(t, job, code); said != "" {
 			t.Errorf("%s\nsays: %s", job, said)
 		}
 	}

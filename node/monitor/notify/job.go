@@ -17,10 +17,8 @@ import (
 
 // submit delivers an alert message by submitting a job that gets the message in environment variables. The message id is the job's
 // idempotency key, so a repeated message runs nothing twice.
-//
-// The job is lenient. A channel stores only the text, of whichever release, and nobody would be told that its alerts now fail.
 func (s *Sender) submit(ctx context.Context, file string, n *task.Notification, m message) error {
-	spec, diags := jobfile.Load("job.yaml", []byte(jobfile.Migrated(file)), jobfile.Options{Lenient: true})
+	spec, diags := jobfile.Load("job.yaml", []byte(jobfile.Migrated(file)), jobfile.Options{IsStored: true})
 	if len(diags) > 0 {
 		return invalid("the job file of this channel has errors.", "Check it with: "+paste.Command("lanjobs submit -n FILE")+" · Then add the channel again.")
 	}

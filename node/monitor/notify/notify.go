@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/spec/adopt"
 	"lanjobs/transport"
 )
 
@@ -65,6 +66,7 @@ func (s *Sender) Test(ctx context.Context, c task.Channel, n task.Notification) 
 func (s *Sender) deliver(ctx context.Context, c task.Channel, n task.Notification) (answer string, err error) {
 	ctx, cancel := transport.WithTimeout(ctx, s.clock, sendTimeout)
 	defer cancel()
+	c, _ = adopt.Channel(c) // the ledger keeps an old job file until the cluster's level has risen
 	pasted := c.URL.Reveal()
 	output, now := s.lastOutput(ctx, &n), s.clock.Wall().In(s.zone)
 	writeAny := func(n *task.Notification, f form) message { return write(n, output, now, f) }

@@ -15,6 +15,7 @@ import (
 	"lanjobs/fsm"
 	"lanjobs/task"
 	"lanjobs/task/format/legacy"
+	"lanjobs/task/spec/adopt"
 	"lanjobs/task/text/paste"
 	"lanjobs/transport"
 	"lanjobs/transport/identity"
@@ -104,7 +105,7 @@ func Check(plain []byte) (*transport.RestoreView, error) {
 func restoreView(head *transport.BackupHead, state *fsm.State) *transport.RestoreView {
 	return &transport.RestoreView{BackupHead: *head, Jobs: state.Jobs.Live(), Machines: machinesIn(state), Clients: clientsIn(state), Tokens: len(state.Tokens),
 		Schedules: SchedulesIn(state), FinishedJobs: state.Jobs.Len() - state.Jobs.Live(), NewestJobs: newestJobs(state), MissingFiles: missingFiles(state),
-		Unfetched: unfetchedJobs(state, func(task.Sum) bool { return true })}
+		Unfetched: unfetchedJobs(state, func(task.Sum) bool { return true }), NewDefaults: adopt.Notice(state.Schedules.Specs(), task.MaxSchedules)}
 }
 
 // SchedulesIn returns the names of a state's schedules.

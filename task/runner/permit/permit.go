@@ -51,5 +51,14 @@ func Has(dataDir string, spec *task.Spec) bool {
 		return false
 	}
 	sum, err := os.ReadFile(pathOf(dataDir, spec.Name))
-	return err == nil && string(sum) == sumOf(spec)
+	return err == nil && (string(sum) == sumOf(spec) || string(sum) == sumOf(beforeAdoption(spec)))
+}
+
+// beforeAdoption returns a launcher as 0.13.0 and earlier releases have stored and permitted it.
+func beforeAdoption(launcher *task.Spec) *task.Spec {
+	old, st := *launcher, launcher.Stages[0]
+	st.Strict = false
+	st.GuardsFiles = false
+	old.Stages = []task.StageSpec{st}
+	return &old
 }

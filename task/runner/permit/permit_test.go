@@ -4,10 +4,11 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt"
 )
 
 func launcher() *task.Spec {
-	return &task.Spec{Name: "scans", Stages: []task.StageSpec{{Command: task.LauncherCommand, Resources: task.Resources{NoSlot: true}}}}
+	return &task.Spec{Name: "scans", Stages: []task.StageSpec{{Workdir: "/scans", Command: task.LauncherCommand, Resources: task.Resources{NoSlot: true}}}}
 }
 
 func TestAPermitCoversOnlyTheTypedJob(t *testing.T) {
@@ -29,5 +30,12 @@ func TestAPermitCoversOnlyTheTypedJob(t *testing.T) {
 	}
 	if err := Revoke(dir, "scans"); err != nil || Has(dir, launcher()) {
 		t.Fatalf("not revoked: %v", err)
+	}
+}
+
+func TestAPermitOutlastsTheAdoptionOfItsLauncher(t *testing.T) {
+	dir := t.TempDir()
+	if err := Grant(dir, launcher()); err != nil || !Has(dir, adopt.Spec(launcher())) {
+		t.Errorf("no permit: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/validate"
 )
 
@@ -14,7 +15,7 @@ func TestAfter(t *testing.T) {
 	}
 	for text, want := range map[string]task.Overlap{"after: import": task.OverlapAllow, "after: import, overlap: skip, paused: true": task.OverlapSkip} {
 		spec, diags := load(text)
-		if spec == nil || spec.Follows() != "import" || spec.Schedule.Overlap != want || spec.Schedule.Paused != (want == task.OverlapSkip) || spec.Lenient().Newest().Level != 5 {
+		if spec == nil || spec.Follows() != "import" || spec.Schedule.Overlap != want || spec.Schedule.Paused != (want == task.OverlapSkip) || adopttest.Old(spec).Newest().Level != 5 {
 			t.Fatalf("%s: %+v %v", text, spec, diags)
 		}
 		if spec.Schedule.Jitter = task.Minute; len(validate.Spec(spec, noon.Now)) != 1 { // as if it came through the API

@@ -20,6 +20,7 @@ type checker struct {
 	now    time.Time
 
 	assumesHeader bool // Options.WasAccepted
+	isStored      bool // Options.IsStored
 }
 
 func (c checker) check(spec *task.Spec, f *file) {
@@ -28,7 +29,9 @@ func (c checker) check(spec *task.Spec, f *file) {
 		c.refuseResultsAtOriginals(spec, f)
 		c.refuseClashes(spec, f)
 		c.refuseProgramText(spec, f)
-		c.refuseFailureBehindCleanup(spec, f)
+		if !c.isStored {
+			c.refuseFailureBehindCleanup(spec, f)
+		}
 		if !c.assumesHeader {
 			c.refuseUncertainHeaders(spec, f)
 		}

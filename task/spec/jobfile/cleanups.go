@@ -14,7 +14,7 @@ func (c checker) refuseFailureBehindCleanup(spec *task.Spec, f *file) {
 	for i := 1; i < len(f.stages); i++ {
 		s, st, before := f.stages[i], &spec.Stages[i], &spec.Stages[i-1]
 		followsCleanup := !s.given("needs") && isCleanup(before)
-		if !st.Strict || st.When != task.WhenFailure || !followsCleanup {
+		if st.When != task.WhenFailure || !followsCleanup {
 			continue
 		}
 		work := workBefore(spec, before)

@@ -21,7 +21,7 @@ func TestWhenFailureBehindACleanupMustSayWhatItNeeds(t *testing.T) {
 			t.Errorf("%s is refused: %s", choice, Render("job.yaml", diags))
 		}
 	}
-	if spec, diags := Load("job.yaml", []byte(page), Options{Lenient: true}); spec == nil {
+	if spec, diags := Load("job.yaml", []byte(page), Options{IsStored: true}); spec == nil {
 		t.Errorf("the text of a stored job is refused: %s", Render("job.yaml", diags))
 	}
 	if spec, diags := Load("job.yaml", []byte(backup+"- {name: prune, run: x}\n- {name: page, when: failure, run: x}"), Options{}); spec == nil {

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 func TestOtherStandsForAllExitCodesWithoutAnEntry(t *testing.T) {
 	spec, diags := Load("job.yaml", []byte("name: a\nrun: x\nexit_codes: {other: later, 2-64: ok, 66: retry}"), Options{})
-	if len(diags) > 0 || spec.Lenient().Newest().Level != 6 {
+	if len(diags) > 0 || adopttest.Old(spec).Newest().Level != 6 {
 		t.Fatal(diags, spec)
 	}
 	const encoderNotFoundOnWindows = -1129203192

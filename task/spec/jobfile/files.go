@@ -28,7 +28,7 @@ type attacher struct {
 // attach adds the files, and records where they come from and which of them a setup script gets.
 func (a *attacher) attach(spec *task.Spec, f *file) {
 	a.folder.packages = newPackageFiles()
-	a.folder.sendsEmpty = !a.o.Lenient
+	a.folder.sendsEmpty = true
 	own := make([][]*ownPattern, len(f.stages))
 	for i, s := range f.stages {
 		own[i] = a.takeOwnPatterns(s, &spec.Stages[i])

@@ -192,7 +192,6 @@ func accepted(t *testing.T, spec *task.Spec) {
 	if err := json.Unmarshal(data, &back); err != nil {
 		t.Fatal(err)
 	}
-	back.Displaced = spec.Displaced // only the submitter needs it
 	if !reflect.DeepEqual(&back, spec) {
 		t.Errorf("changed by a trip through JSON:\n%+v\n%+v", &back, spec)
 	}

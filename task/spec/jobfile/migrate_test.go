@@ -14,6 +14,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/format/legacy"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 func readFormer(t *testing.T, name string) string {
@@ -38,7 +39,7 @@ func TestMigratedTextMeansWhatItDidInTheLastReleaseThatAcceptedIt(t *testing.T) 
 	for _, name := range []string{"a.txt", "b.txt", "requirements.txt"} {
 		folder[name] = &fstest.MapFile{Data: []byte(name[:1] + "\n"), Mode: 0o644}
 	}
-	o := Options{Dir: "/job", FS: func(string) fs.FS { return folder }, Lenient: true}
+	o := Options{Dir: "/job", FS: func(string) fs.FS { return folder }, IsStored: true}
 	files := documents(readFormer(t, "jobs.yaml"))
 	specs := slices.Collect(strings.Lines(readFormer(t, "specs.jsonl")))
 	if len(files) != len(specs) {
@@ -60,7 +61,7 @@ func TestMigratedTextMeansWhatItDidInTheLastReleaseThatAcceptedIt(t *testing.T) 
 				t.Fatal(Render("job.yaml", diags))
 			}
 			want, note := printed.Today()
-			if got, want := comparableJSON(spec), comparableJSON(want); got != want || note != "" {
+			if got, want := comparableJSON(adopttest.Old(spec)), comparableJSON(want); got != want || note != "" {
 				t.Errorf("got  %s\nwant %s\n%s", got, want, note)
 			}
 			if again := Migrated(text); again != text {

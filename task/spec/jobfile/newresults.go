@@ -10,14 +10,11 @@ import (
 	"lanjobs/task/spec/itemlist"
 )
 
-// setLiteralFiles sets LiteralFiles for each stage with GuardsFiles that is sent files, and has a result that is named after its item.
-func setLiteralFiles(spec *task.Spec, f *file) {
-	for i, s := range f.stages {
-		st := &spec.Stages[i]
-		getsFiles := len(spec.Files)+len(st.Files)+len(s.ownPatterns) > 0
-		if st.GuardsFiles && getsFiles && slices.ContainsFunc(st.RequiredResults(), glob.IsNamedAfterItem) {
-			st.LiteralFiles = literalFiles(spec, f.top, s)
-		}
+// setLiteralFiles sets the LiteralFiles of a stage that is sent files, and has a result that is named after its item.
+func setLiteralFiles(spec *task.Spec, st *task.StageSpec, top, s *scope) {
+	getsFiles := len(spec.Files)+len(st.Files)+len(s.ownPatterns) > 0
+	if getsFiles && slices.ContainsFunc(st.RequiredResults(), glob.IsNamedAfterItem) {
+		st.LiteralFiles = literalFiles(spec, top, s)
 	}
 }
 

@@ -23,8 +23,8 @@ func TestOnlyAStageThatNeedsThemListsItsLiteralFiles(t *testing.T) {
 			t.Fatalf("%s: %s", keys, notes)
 		}
 		got := strings.Join(spec.Stages[0].LiteralFiles, " ")
-		if got != want || spec.Lenient().Stages[0].GuardsFiles {
-			t.Errorf("%s: got the literal files %q, want %q, and no check in the lenient spec", keys, got, want)
+		if got != want {
+			t.Errorf("%s: got the literal files %q, want %q", keys, got, want)
 		}
 	}
 }
@@ -33,13 +33,11 @@ func TestAWholeFolderIsSentWithItsEmptySubfolders(t *testing.T) {
 	folder := &fstest.MapFile{Mode: fs.ModeDir | 0o755}
 	disk := fstest.MapFS{"tool/run": {}, "tool/cache": folder, "tool/.hidden": folder, "in/a/1": {}, "in/a/tmp": folder, "glob/1": {}, "glob/sub": folder}
 	const job = "run: x\nshards: {items: [a]}\nfiles: [tool, \"in/{}\", \"glob/*\"]"
-	for isLenient, want := range map[bool]string{false: "in/a/1 in/a/tmp | glob/1 tool/cache tool/run", true: "in/a/1 | glob/1 tool/run"} {
-		spec, notes := said(job, Options{Dir: "/job", FS: func(string) fs.FS { return disk }, Lenient: isLenient})
-		if spec == nil {
-			t.Fatal(notes)
-		}
-		if got := filesByPosition(spec); got != want {
-			t.Errorf("lenient %t: got %q, want %q", isLenient, got, want)
-		}
+	spec, notes := said(job, Options{Dir: "/job", FS: func(string) fs.FS { return disk }})
+	if spec == nil {
+		t.Fatal(notes)
+	}
+	if got, want := filesByPosition(spec), "in/a/1 in/a/tmp | glob/1 tool/cache tool/run"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

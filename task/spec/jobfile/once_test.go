@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 func TestOnStopFailChangesTheDefaultsOfAttemptsAndSleep(t *testing.T) {
@@ -22,7 +23,7 @@ func TestOnStopFailChangesTheDefaultsOfAttemptsAndSleep(t *testing.T) {
 			t.Fatalf("%q: %v", text, diags)
 		}
 		stage := &job.Spec.Stages[0]
-		level := job.Spec.Lenient().Newest().Level
+		level := adopttest.Old(job.Spec).Newest().Level
 		if stage.Retry.Attempts != want.attempts || stage.OnSleep != want.onSleep || level != want.level {
 			t.Errorf("%q: %d attempts, on_sleep %q, level %d; want %+v", text, stage.Retry.Attempts, stage.OnSleep, level, want)
 		}

@@ -12,7 +12,7 @@ import (
 func HasOneAttemptForWorkdir(spec *task.Spec, stage int) bool {
 	st := &spec.Stages[stage]
 	isFromJobFile := spec.Source != "" && !spec.FromCommand
-	mayBeDefault := st.Strict && st.Workdir != "" && st.Retry.Attempts == 1 && !st.StartsOnce()
+	mayBeDefault := st.Workdir != "" && st.Retry.Attempts == 1 && !st.StartsOnce()
 	return isFromJobFile && mayBeDefault && !setsAttempts(spec.Source, st.Name)
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/itemlist"
 )
 
@@ -59,8 +60,8 @@ func TestEachRowGetsItsOwnFiles(t *testing.T) {
 		if got := filesByPosition(spec); got != c.want || !strings.Contains(notes, c.note) {
 			t.Errorf("%s: got %q with the notes %q, want %q", c.files, got, notes, c.want)
 		}
-		if needs9 := spec.Lenient().Newest().Level == 9; needs9 != (strings.Trim(c.want[:strings.Index(c.want, "|")], "; ") != "") {
-			t.Errorf("%s needs %+v", c.files, spec.Lenient().Newest())
+		if needs9 := adopttest.Old(spec).Newest().Level == 9; needs9 != (strings.Trim(c.want[:strings.Index(c.want, "|")], "; ") != "") {
+			t.Errorf("%s needs %+v", c.files, adopttest.Old(spec).Newest())
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/glob"
 	"lanjobs/task/text/duration"
 )
@@ -275,8 +276,8 @@ params:
 
 func TestAJobWithoutParamsKeepsSuchVariablesAsText(t *testing.T) {
 	spec := specWith(t, "description: ${LANJOBS_PARAM_A}\ncommand: [echo, '${LANJOBS_PARAM_A}']", withValues())
-	if spec.Description != "${LANJOBS_PARAM_A}" || spec.Lenient().Newest().Level != task.FirstLevel {
-		t.Errorf("%q at level %d", spec.Description, spec.Lenient().Newest().Level)
+	if spec.Description != "${LANJOBS_PARAM_A}" || adopttest.Old(spec).Newest().Level != task.FirstLevel {
+		t.Errorf("%q at level %d", spec.Description, adopttest.Old(spec).Newest().Level)
 	}
 }
 

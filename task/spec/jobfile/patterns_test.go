@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 // withFiles returns options for a folder in which each file holds a table.
@@ -65,7 +66,7 @@ func TestResultsWithAListNeedNoNewMachine(t *testing.T) {
 	}
 	st := &spec.Stages[0]
 	optional := "*.{txt,log} ${LANJOBS_ITEM}.{png,jpg} ${LANJOBS_ITEM}.png ${LANJOBS_ITEM}.jpg *.log"
-	if strings.Join(st.RequiredResults(), " ") != "${LANJOBS_ITEM}.{png,jpg} *.txt" || strings.Join(st.OptionalResults, " ") != optional || spec.Lenient().Newest().Level != 4 {
+	if strings.Join(st.RequiredResults(), " ") != "${LANJOBS_ITEM}.{png,jpg} *.txt" || strings.Join(st.OptionalResults, " ") != optional || adopttest.Old(spec).Newest().Level != 4 {
 		t.Errorf("results %q, optional %q", st.Results, st.OptionalResults)
 	}
 	for _, pattern := range []string{"/{a,b}", "{a,../b}"} {

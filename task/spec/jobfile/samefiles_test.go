@@ -10,6 +10,7 @@ import (
 
 	"lanjobs/task"
 	"lanjobs/task/folders/listed"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/itemlist"
 )
 
@@ -28,7 +29,7 @@ const itemAndScript = `same_files: ["${LANJOBS_ITEM}", w.py]`
 
 func TestSameFilesAreComparedOnOtherMachines(t *testing.T) {
 	job, diags := loadComparing(t, Options{Home: "mini"}, itemAndScript, "word", "a")
-	if diags != nil || len(job.LeftOut) > 0 || job.Spec.Lenient().Newest().Key != task.Comparing.Key {
+	if diags != nil || len(job.LeftOut) > 0 || adopttest.Old(job.Spec).Newest().Key != task.Comparing.Key {
 		t.Fatal(diags, job)
 	}
 	if wanted := listed.Wanted(&job.Spec.Stages[0], "nas", 1, []string{"a"}); len(wanted) != 2 {
@@ -38,7 +39,7 @@ func TestSameFilesAreComparedOnOtherMachines(t *testing.T) {
 
 func TestSameFilesThatNameNothingNeedNoLevel(t *testing.T) {
 	job, diags := loadComparing(t, Options{Home: "mini"}, `same_files: ["${LANJOBS_ITEM}", out.txt]`, "word")
-	if diags != nil || job.Spec.Lenient().Newest().Level != task.FirstLevel || listed.Compares(&job.Spec.Stages[0]) {
+	if diags != nil || adopttest.Old(job.Spec).Newest().Level != task.FirstLevel || listed.Compares(&job.Spec.Stages[0]) {
 		t.Error(diags, job)
 	}
 }

@@ -3,6 +3,8 @@ package jobfile
 import (
 	"strings"
 	"testing"
+
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 func TestSetupFilesAreSentAndAreAllThatTheSetupGets(t *testing.T) {
@@ -18,8 +20,8 @@ func TestSetupFilesAreSentAndAreAllThatTheSetupGets(t *testing.T) {
 			t.Fatal(text)
 		}
 		got := fileNames(spec.Stages[0].FilesOfSetup(spec.Files))
-		if fileNames(spec.Files) != c.sent || got != c.ofSetup || (spec.Lenient().Newest().Level == 6) != strings.Contains(c.keys, "setup_files") {
-			t.Errorf("%s: sends %s, the setup gets %s, level %d", c.keys, fileNames(spec.Files), got, spec.Lenient().Newest().Level)
+		if fileNames(spec.Files) != c.sent || got != c.ofSetup || (adopttest.Old(spec).Newest().Level == 6) != strings.Contains(c.keys, "setup_files") {
+			t.Errorf("%s: sends %s, the setup gets %s, level %d", c.keys, fileNames(spec.Files), got, adopttest.Old(spec).Newest().Level)
 		}
 	}
 	for keys, want := range map[string]string{

@@ -146,7 +146,7 @@ func addListings(spec *task.Spec, f *file) {
 		}
 		list := task.StageSpec{Name: listingName(st.Name), Needs: some(st.Needs), When: st.When, Command: []string{"lanjobs", "task", "files", "--"},
 			Env: st.Env, EnvFiles: st.EnvFiles, Workdir: st.Workdir, User: st.User, Require: st.Require, Paths: some(st.Paths),
-			Shards: 1, Timeout: st.Timeout, Lease: st.Lease, Retry: task.DefaultRetry(), Success: task.Success{Percent: 100}, Strict: st.Strict, GuardsFiles: st.GuardsFiles}
+			Shards: 1, Timeout: st.Timeout, Lease: st.Lease, Retry: task.DefaultRetry(), Success: task.Success{Percent: 100}, Strict: true, GuardsFiles: true}
 		for _, pattern := range withAlternatives(patterns) { // the machine may have a version that knows no lists
 			list.Command = append(list.Command, strings.ReplaceAll(pattern, "${", "$${"))
 		}

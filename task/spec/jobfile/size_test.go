@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/text/paste"
 )
 
@@ -34,7 +35,7 @@ func TestSizeOfAList(t *testing.T) {
 
 func TestRangeThatAsksForItsNumbersNeedsNewMachines(t *testing.T) {
 	job, _ := LoadJob("job.yaml", []byte("name: a\nshards: {range: 1-9, size: 3}\nrun: while n=$(lanjobs task next); do echo $n; done"), Options{})
-	if need := job.Spec.Lenient().Newest(); need.Key != "lanjobs task next" {
+	if need := adopttest.Old(job.Spec).Newest(); need.Key != "lanjobs task next" {
 		t.Errorf("%+v", need)
 	}
 }

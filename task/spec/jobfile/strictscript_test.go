@@ -28,6 +28,9 @@ func expectRefusals(t *testing.T, cases map[string][]string) {
 				t.Errorf("%s: %q lacks %q", text, got, part)
 			}
 		}
+		if got := refusalOf(text, Options{IsStored: true}); got != "" {
+			t.Errorf("%s: it is refused as a stored text: %s", text, got)
+		}
 	}
 }
 

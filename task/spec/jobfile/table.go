@@ -77,7 +77,7 @@ func (c checker) refuseUncertainHeaders(spec *task.Spec, f *file) {
 	for i, s := range f.stages {
 		st := &spec.Stages[i]
 		isUndecided := s.table != nil && s.table.HeaderLine > 0 && s.values["shards.header"] == nil
-		if st.Strict && isUndecided && !namesHeading(s, spec, st) {
+		if isUndecided && !namesHeading(s, spec, st) {
 			c.diags.refuse(join(s.path, "shards.csv"), "shards.csv: the job names no heading, so "+s.table.HeaderDoubt(),
 				"if it is the header, add header: true beside csv; if it is data, add header: false")
 		}

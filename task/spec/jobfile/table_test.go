@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 )
 
 var withTable = Options{Dir: "/job", FS: func(string) fs.FS {
@@ -46,7 +47,7 @@ func TestAJobThatNamesANewVariableNeedsItsLevel(t *testing.T) {
 		"run: sh frames.sh\nfiles: [frames.sh]": 4,
 	} {
 		spec, diags := Load("job.yaml", []byte("name: a\nshards: {range: 1-40, size: 10}\n"+text), withTable)
-		if len(diags) > 0 || spec.Lenient().Newest().Level != want {
+		if len(diags) > 0 || adopttest.Old(spec).Newest().Level != want {
 			t.Errorf("%s: %v, %+v", text, diags, spec)
 		}
 	}
@@ -84,8 +85,8 @@ func TestAStageGetsThePartsOfCellsThatItNames(t *testing.T) {
 	}
 	st := &spec.Stages[0]
 	values := task.Map(st.RowVars(st.Items[1], "/"), func(kv task.KV) string { return kv.Value })
-	if got := strings.Join(values, " "); got != "b/clip.mov 1 b b/clip clip" || spec.Lenient().Newest().Level != 6 {
-		t.Errorf("variables %s, level %d", got, spec.Lenient().Newest().Level)
+	if got := strings.Join(values, " "); got != "b/clip.mov 1 b b/clip clip" || adopttest.Old(spec).Newest().Level != 6 {
+		t.Errorf("variables %s, level %d", got, adopttest.Old(spec).Newest().Level)
 	}
 }
 
@@ -94,7 +95,7 @@ func TestTheLinesOfAnOutputCanHaveColumns(t *testing.T) {
 		return Load("job.yaml", []byte("name: a\nstages:\n- {name: plan, run: x}\n- {name: work, "+second+"}"), withTable)
 	}
 	spec, diags := load("shards: {from: plan.rows, columns: [start, title]}, run: x $LANJOBS_ITEM_TITLE")
-	if len(diags) > 0 || spec.Lenient().Newest().Level != 6 {
+	if len(diags) > 0 || adopttest.Old(spec).Newest().Level != 6 {
 		t.Fatal(diags, spec)
 	}
 	if title, _ := task.Lookup(spec.Stages[1].ItemVars(`7,"a, b"`, "/"))("LANJOBS_ITEM_TITLE"); title != "a, b" {
@@ -130,7 +131,7 @@ func TestWeightsFromAColumn(t *testing.T) {
 		}
 		spec, diags := Load("job.yaml", []byte("name: a\nrun: lanjobs task next\nshards: {"+c.shards+"}"), o)
 		switch {
-		case c.message == "" && (spec == nil || spec.Stages[0].WeightColumn != "lr" || spec.Lenient().Newest().Level != 7):
+		case c.message == "" && (spec == nil || spec.Stages[0].WeightColumn != "lr" || adopttest.Old(spec).Newest().Level != 7):
 			t.Errorf("%v: %+v, %v", c, spec, diags)
 		case c.message != "" && (len(diags) != 1 || !strings.Contains(diags[0].Message, c.message)):
 			t.Errorf("%v: %v", c, diags)

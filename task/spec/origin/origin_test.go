@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/jobfile"
 )
 
@@ -39,10 +40,10 @@ func TestKind(t *testing.T) {
 		"no job file":                     {&task.Spec{}, Program},
 		"YAML":                            {load(t, "name: a\nrun: date\n", nil), JobFile},
 		"marked command":                  {loadWith(t, "name: a\ncommand: [date]\n", jobfile.Options{FromCommand: true}), Command},
-		"command before the mark":         {load(t, unmarked, nil).Lenient(), Command},
-		"the same with more attempts":     {load(t, unmarked, map[string]string{"retry.attempts": "3"}).Lenient(), Command},
-		"the same from json.dumps":        {load(t, `{"command": ["date"], "name": "date", "retry": {"attempts": 1}, "workdir": ""}`, nil).Lenient(), JobFile},
-		"the same with a later key":       {load(t, unmarked, map[string]string{"resources.slot": "false"}).Lenient(), JobFile},
+		"command before the mark":         {adopttest.Old(load(t, unmarked, nil)), Command},
+		"the same with more attempts":     {adopttest.Old(load(t, unmarked, map[string]string{"retry.attempts": "3"})), Command},
+		"the same from json.dumps":        {adopttest.Old(load(t, `{"command": ["date"], "name": "date", "retry": {"attempts": 1}, "workdir": ""}`, nil)), JobFile},
+		"the same with a later key":       {adopttest.Old(load(t, unmarked, map[string]string{"resources.slot": "false"})), JobFile},
 		"imported line after an edit":     {load(t, importedFile, map[string]string{"schedule.every": "5m"}), Crontab},
 		"launcher, also without its line": {launcher(t, ""), Launcher},
 	} {

@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt/adopttest"
 	"lanjobs/task/spec/jobfile"
 )
 
@@ -39,7 +40,7 @@ func TestFitRemovesOnlyTheHintsOfRecipes(t *testing.T) {
 			spec := load(text, c.set)
 			spec.BuiltIn = c.builtIn
 			FitForUpdate(spec, c.stored)
-			if job, file := spec.Lenient().Newest().Level, load([]byte(spec.Source), nil).Lenient().Newest().Level; job != c.want || file != c.want {
+			if job, file := adopttest.Old(spec).Newest().Level, adopttest.Old(load([]byte(spec.Source), nil)).Newest().Level; job != c.want || file != c.want {
 				t.Errorf("%s, %+v: the job needs level %d, and its file %d", v.Name, c, job, file)
 			}
 		}

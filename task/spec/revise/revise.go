@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/adopt"
 	"lanjobs/task/spec/jobfile"
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/validate"
@@ -27,6 +28,7 @@ type Change struct {
 
 // Apply returns a schedule with a change. It does not modify stored.
 func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
+	stored = adopt.Spec(stored)
 	file := origin.Of(stored).File()
 	if file == "" {
 		return withoutJobFile(stored, c)
@@ -36,13 +38,18 @@ func Apply(stored *task.Spec, c Change) (*task.Spec, error) {
 	if err != nil {
 		return nil, err
 	}
-	before, diags := load(stored, file, keptVariables(stored, file), c.TimesFrom)
+	options := jobfile.Options{Set: keptVariables(stored, file), TimesFrom: c.TimesFrom}
+	before, diags := load(stored, file, options)
+	if len(diags) > 0 { // what an earlier release has accepted must not prevent an edit
+		options.IsStored = true
+		before, diags = load(stored, file, options)
+	}
 	if len(diags) > 0 {
 		return nil, task.NewProblem(task.ErrConflict, "the job file of "+stored.Name+" cannot be read without its folder: "+diags[0].Message+".", submitAgain)
 	}
-	all := keptVariables(stored, text)
-	maps.Copy(all, set)
-	after, diags := load(withoutReplacedSecrets(stored, text), text, all, c.TimesFrom)
+	options.Set = keptVariables(stored, text)
+	maps.Copy(options.Set, set)
+	after, diags := load(withoutReplacedSecrets(stored, text), text, options)
 	if len(diags) > 0 {
 		return nil, invalid(diags)
 	}
@@ -128,17 +135,13 @@ func defaultIn(file, name string) string {
 const folder = "/stored-files"
 
 // load reads a job file in a folder that has only the files of the stored schedule.
-func load(stored *task.Spec, text string, set map[string]string, timesFrom jobfile.TimesFrom) (*task.Spec, []task.Diagnostic) {
-	return jobfile.Load(stored.Name, []byte(text), jobfile.Options{
-		Dir:            folder,
-		FS:             func(string) fs.FS { return emptyFolder{} },
-		Posted:         true,
-		SkipsSameFiles: true,
-		Lenient:        !stored.IsStrict(),
-		Earlier:        func(string) *task.Spec { return stored },
-		Set:            set,
-		TimesFrom:      timesFrom,
-	})
+func load(stored *task.Spec, text string, o jobfile.Options) (*task.Spec, []task.Diagnostic) {
+	o.Dir = folder
+	o.FS = func(string) fs.FS { return emptyFolder{} }
+	o.Posted = true
+	o.SkipsSameFiles = true
+	o.Earlier = func(string) *task.Spec { return stored }
+	return jobfile.Load(stored.Name, []byte(text), o)
 }
 
 // emptyFolder is an fs.FS without files.

@@ -47,7 +47,7 @@ func folderRuleFor(req *request.Request, env *environment) folderRule {
 	}
 	proved = env.withHome(proved)
 	switch {
-	case isSchedule, env.level < task.StrictDefaults.Level && env.members > 1: // an edit of the times, or an older node, would lose the check
+	case isSchedule: // an edit of the times would lose the check
 		return folderRule{applies: true, machines: proved}
 	case len(env.notSharing()) == 0:
 		return folderRule{applies: true, admitsUnproven: true}

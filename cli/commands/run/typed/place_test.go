@@ -11,18 +11,13 @@ import (
 
 // cluster returns this machine, mini, with a machine nas that has a kind of folder.
 func cluster(nas folderKind) *environment {
-	return &environment{members: 2, home: "mini", level: task.StrictDefaults.Level,
+	return &environment{members: 2, home: "mini",
 		machines: []machine{{name: "mini", ready: true, folder: sharedFolder}, {name: "nas", ready: true, folder: nas}}}
 }
 
 func TestWhereACommandRuns(t *testing.T) {
 	const short, long, onlyMini = "auto", "", "node in (mini)"
 	const elsewhere, private = task.WorkdirElsewhere, task.WorkdirPrivate
-	withOldNode := func(nas folderKind) *environment {
-		s := cluster(nas)
-		s.level = task.OldestLevel
-		return s
-	}
 	for _, c := range []struct {
 		flags   string
 		s       *environment
@@ -35,7 +30,6 @@ func TestWhereACommandRuns(t *testing.T) {
 		{"--lines -", cluster(separateFolder), elsewhere, long, onlyMini, true},
 		{"--lines -", cluster(unknownFolder), elsewhere, long, "", true},
 		{"--lines -", cluster(sharedFolder), elsewhere, short, "", true},
-		{"--lines -", withOldNode(unknownFolder), elsewhere, long, onlyMini, false},
 		{"--lines - --require ssd", cluster(separateFolder), elsewhere, long, "ssd " + onlyMini, true},
 		{"--lines - --here", cluster(unknownFolder), elsewhere, long, onlyMini, false},
 		{"--lines - --here", cluster(sharedFolder), elsewhere, short, "node in (mini,nas)", false},

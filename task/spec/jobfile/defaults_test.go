@@ -1,10 +1,7 @@
 package jobfile
 
 import (
-	"reflect"
 	"testing"
-
-	"lanjobs/task"
 )
 
 func TestStrictDefaults(t *testing.T) {
@@ -41,10 +38,6 @@ func TestStrictDefaults(t *testing.T) {
 		st := &strict.Stages[0]
 		if got := (defaults{st.Retry.Attempts, st.Lease.Auto, st.KeepsWritten}); got != want || !st.Strict {
 			t.Errorf("%q: got %+v and strict %t, want %+v and true", keys, got, st.Strict, want)
-		}
-		lenient, _ := Load("f", text, Options{Lenient: true})
-		if got := strict.Lenient(); !reflect.DeepEqual(got, lenient) || lenient.Newest().Level > task.OldestLevel {
-			t.Errorf("%q: made lenient, it is\n%+v, want\n%+v", keys, got, lenient)
 		}
 	}
 }
