@@ -183,7 +183,7 @@ func (h *scheduleHandlers) trigger(ctx context.Context, q *request, b apitype.Tr
 		case r.Job == "":
 			return nil, task.NewProblem(task.ErrConflict, "nothing was started: the cluster has no room for another job.", "The audit log has the reason: "+paste.Command("lanjobs events --kind schedule"))
 		case j != nil && j.After == "" && s.Spec.Follows() != "":
-			out.Note = "no successful job " + s.Spec.Follows() + " was found for this run, so $LANJOBS_AFTER_JOB_ID is empty"
+			out.Note = "no successful job " + s.Spec.Follows() + " was found for this run, so $LANJOBS_AFTER_JOB_ID is not set"
 		case j != nil:
 			out.Note = v.Why().CannotRunNew(&j.Spec.Spec)
 		case running != "":

@@ -10,5 +10,6 @@
 //	given      whether two jobs come from the same file or line, for idempotency keys
 //	origin     what a person has typed for a job, read from its spec
 //	runline    reads and writes the line that a schedule shows
+//	adopt      gives today's defaults to a job of an earlier release
 //	revise     changes a stored schedule without its folder
 package spec

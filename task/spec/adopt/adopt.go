@@ -94,19 +94,19 @@ func CheckUpdate(job task.JobID, stored *task.Spec) error {
 		"Retry it without an update, or submit a new job. To see who holds the upgrade back: "+paste.Command("lanjobs status"))
 }
 
-// getsStrictShell reports whether a script of an old stage has run in sh -e only because the stage names no shell.
-func getsStrictShell(st *task.StageSpec) bool {
+// isForDefaultSh reports whether a script has run in sh -e only because its stage names no shell.
+func isForDefaultSh(st *task.StageSpec) bool {
 	_, hasFirstLine := shell.Shebang(st.Run)
 	isForSh := !hasFirstLine && shell.WrittenFor(st) != "pwsh"
-	return !st.Strict && shell.Chooses(st) && isForSh && !jobfile.RunsOnlyOnWindows(st)
+	return shell.Chooses(st) && isForSh && !jobfile.RunsOnlyOnWindows(st)
 }
 
-// scriptsOf returns the script and the setup of a stage, as far as they get the strict shell.
+// scriptsOf returns the script and the setup of an old stage, as far as they get the strict shell.
 func scriptsOf(st *task.StageSpec) (scripts []string) {
 	setup := shell.SetupOf(st)
 	setup.Require = st.Require
 	for _, one := range []*task.StageSpec{st, &setup} {
-		if getsStrictShell(one) {
+		if !st.Strict && isForDefaultSh(one) {
 			scripts = append(scripts, one.Run)
 		}
 	}
