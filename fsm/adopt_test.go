@@ -40,7 +40,7 @@ func TestAdoptionChangesOnlyTheSpec(t *testing.T) {
 	c := adoption(want.Spec)
 	c.Schedule = "night"
 	c.Jobs = []task.JobID{"night-100", "night-200", "gone"}
-	l.refused(task.ErrConflict, c) // no leader has stated the level
+	l.refused("conflict", c) // no leader has stated the level
 	l.ok(0, &RaiseLevel{Level: Level})
 	_, events := l.do(0, c)
 	got := *l.s.Schedules.Get("night")
@@ -52,7 +52,7 @@ func TestAdoptionChangesOnlyTheSpec(t *testing.T) {
 	if want := []string{"defaults.change schedule ", "defaults.change job night-200"}; !slices.Equal(told, want) {
 		t.Errorf("got the events %q, want %q", told, want)
 	}
-	l.refused(task.ErrConflict, c)
+	l.refused("conflict", c)
 	l.ok(0, exit("night-200", 0, 0, running, 0))
 	restored := reread(t, l.s)
 	for id, want := range map[task.JobID]bool{"night-100": true, "night-200": true, "night-300": false} {
@@ -69,9 +69,9 @@ func TestAdoptionSparesWhatHasChangedMeanwhile(t *testing.T) {
 	l.ok(0, &RaiseLevel{Level: Level})
 	otherShape := *c
 	otherShape.Spec = bytes.Replace(c.Spec, []byte(`"shards":1`), []byte(`"shards":2`), 1)
-	l.refused(task.ErrConflict, &otherShape)
+	l.refused("conflict", &otherShape)
 	l.ok(0, edited(scheduled("night", task.OverlapQueue, stage("main", 1)), func(s *task.Spec) { s.Stages[0].Run = "corrected" }))
-	l.refused(task.ErrConflict, c)
+	l.refused("conflict", c)
 }
 
 func TestAdoptedScheduleOutlastsAClockThatWasSetBack(t *testing.T) {
@@ -90,9 +90,9 @@ func TestChannelIsAdoptedOnce(t *testing.T) {
 	l := newLedger(t)
 	l.ok(0, nodeAt("a", 1, Level), &SetChannel{Name: "page", URL: new("job:old")}, &RaiseLevel{Level: Level})
 	c := &AdoptChannel{Name: "page", Replaces: ChannelDigest(l.s.Alerts.Channel("page")), URL: "job:old"}
-	l.refused(task.ErrConflict, &AdoptChannel{Name: "page", Replaces: []byte("other"), URL: "job:new"})
+	l.refused("conflict", &AdoptChannel{Name: "page", Replaces: []byte("other"), URL: "job:new"})
 	l.ok(0, c, &SetChannel{Name: "new", URL: new("job:new")})
-	l.refused(task.ErrConflict, c)
+	l.refused("conflict", c)
 	for _, ch := range reread(t, l.s).Alerts.Channels {
 		if ch.AwaitsAdoption() {
 			t.Errorf("the channel %s would be adopted again", ch.Name)

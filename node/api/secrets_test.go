@@ -51,7 +51,7 @@ func TestViewersGetNoTailThatAnEarlierReleaseMayHaveStored(t *testing.T) {
 	c.submit("name: new\nretry: {attempts: 1}\nenv: {PASSWORD: hunter2}\nrun: x\n")
 	var spec task.Spec
 	c.get("/v1/jobs/new/spec?format=json").ok(&spec)
-	old := adopttest.Old(spec)
+	old := adopttest.Old(&spec)
 	old.Name = "old"
 	data, err := old.CanonicalJSON()
 	if err != nil {

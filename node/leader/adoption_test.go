@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
+	"time"
 
 	"lanjobs/fsm"
 	"lanjobs/task"
@@ -32,7 +32,7 @@ func (o *office) storeOld(text string, change func(*task.Spec)) task.JobID {
 
 // stillOld returns the names of all that lacks today's defaults, once the leader has come to rest.
 func (o *office) stillOld() (names []string) {
-	synctest.Wait()
+	time.Sleep(time.Minute)
 	o.log.Read(func(s *fsm.State) {
 		specs := s.Schedules.Specs()
 		for j := range s.Jobs.Each {
@@ -92,7 +92,7 @@ func TestAdoptedCommandKeepsTheMachineOnWhichItHasSucceeded(t *testing.T) {
 		fence := o.poll(1).Assignments[0].Fence
 		o.must(&fsm.Report{Node: "b", Ended: []task.Report{{Job: "jrun", Fence: fence, Outcome: task.Outcome{End: task.EndExited}}}})
 		o.must(&fsm.RaiseLevel{Level: fsm.Level})
-		synctest.Wait()
+		time.Sleep(time.Minute)
 		o.log.Read(func(s *fsm.State) {
 			if got := fmt.Sprint(s.Schedules.Get("typed").Spec.Stages[0].Require); got != "[node in (b)]" {
 				t.Errorf("got the requirements %s, want only the machine b", got)

@@ -23,7 +23,7 @@ func mustApply(t *testing.T, s *fsm.State, commands ...fsm.Command) fsm.Result {
 }
 
 func submitOf(id task.JobID, text string, files ...task.File) *fsm.SubmitJob {
-	spec, _ := jobfile.Load("job.yaml", []byte(text), jobfile.Options{Lenient: true})
+	spec, _ := jobfile.Load("job.yaml", []byte(text), jobfile.Options{})
 	spec.Files = files
 	data, _ := spec.CanonicalJSON()
 	sum := spec.Sum()

@@ -41,7 +41,7 @@ func TestAnOldSpecBecomesWhatItsFileMeansToday(t *testing.T) {
 		{"run: x\nworkdir: /w", "", "one attempt"},
 		{"run: x\nworkdir: /w\nretry: {initial: 1s}", "", "!one attempt"},
 		{"run: x\nworkdir: /w\nexit_codes: {3: retry}", "", "!one attempt"},
-		{"run: x\nworkdir: /w\nparams: {n: 4}\nretry: {attempts: '${LANJOBS_PARAM_N}'}", "", "!one attempt"},
+		{"run: x\nworkdir: /w\nparams: {n: {default: 4}}\nretry: {attempts: '${LANJOBS_PARAM_N}'}", "", "!one attempt"},
 		{"workdir: /w\nstages: [{name: a, run: x}, {name: b, run: x, when: always}, {name: c, run: x}]", "", "Stage c: It does not run"},
 		{"run: x", "", "are kept"},
 		{"run: x\nresults: []", "", "!are kept"},
@@ -96,7 +96,7 @@ func TestASetupDoesNotTakeTheInterpreterOfItsScript(t *testing.T) {
 }
 
 func TestASpecWithoutAFileKeepsItsNumbers(t *testing.T) {
-	old := stored(t, "run: x\nworkdir: /w\nresults: [out]")
+	old := stored(t, "stages: [{name: a, run: x, workdir: /w}, {name: b, run: x, results: [out]}]")
 	old.Source = ""
 	got := Spec(old)
 	if st := got.Stages[0]; IsDue(got) || st.Retry.Attempts != 3 || got.KeepsResults || got.Source != "" {
@@ -113,7 +113,7 @@ func TestAnExecIsLeftAlone(t *testing.T) {
 func TestAWritableContainerKeepsItsIdempotencyKey(t *testing.T) {
 	for _, keys := range []string{
 		"run: x\nimage: alpine\nworkdir: /w",
-		"image: alpine\nimage_args: [-v, '/a:/a']\nstages: [{name: a, run: x}, {name: b, run: x, image_args: [--init]}]",
+		"image: alpine\nimage_args: [-v, '/a:/a']\nstages: [{name: a, run: x}, {name: b, run: x, image_args: [--shm-size, 2g]}]",
 	} {
 		adopted := Spec(stored(t, keys))
 		if !given.Same(adopted, load(t, "name: j\n"+keys, jobfile.Options{})) {
