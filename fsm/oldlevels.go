@@ -151,12 +151,18 @@ func (s *State) levelOfContent() int {
 		if level < task.StrictDefaults.Level && (j.DownloadedUptime != 0 || j.hasShard((*Shard).storesWritten)) {
 			level = task.StrictDefaults.Level
 		}
+		if j.WasLenient {
+			level = Adoption.Level
+		}
 		if j.Edits.Count > 0 {
 			level = max(level, task.RecordedEdits.Level)
 		}
 		if j.After != "" { // an update may have removed the schedule from the job's spec
 			level = max(level, task.After.Level)
 		}
+	}
+	if slices.ContainsFunc(s.Alerts.Channels, func(ch *task.Channel) bool { return ch.Strict }) {
+		level = Adoption.Level
 	}
 	if !s.Speeds.Empty() {
 		level = max(level, featureOfSpeeds(s.Speeds).Level)

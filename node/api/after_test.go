@@ -25,7 +25,7 @@ func TestScheduleAfterAnotherJob(t *testing.T) {
 
 	job := func(id task.JobID) (v apitype.JobView) { c.get("/v1/jobs/" + string(id)).ok(&v); return v }
 	trigger := func(name, body string) apitype.SubmitReply { return submit("/v1/schedules/"+name+"/trigger", body) }
-	if r := trigger("report", "{}"); job(r.ID).After != "" || !strings.Contains(r.Note, "is empty") {
+	if r := trigger("report", "{}"); job(r.ID).After != "" || !strings.Contains(r.Note, "is not set") {
 		t.Errorf("without an import: %+v", r)
 	}
 	var imports []task.JobID

@@ -48,7 +48,7 @@ func TestAnOldSpecBecomesWhatItsFileMeansToday(t *testing.T) {
 		{"run: x\nresults: [out]", "", "!are kept"},
 		{"run: x\nresults: [out]\nretain: 30d", "", "left running"},
 		{"command: [x]\nleave_running: true\nworkdir: /w\nretry: {attempts: 1}", "", "!."},
-		{"run: x\nstop_grace: 1h", "", "on_stop: trust"},
+		{"run: x\nstop_grace: 1m", "", "on_stop: trust"},
 		{"run: x\nschedule: {every: 1d, missed_within: 1h}", "", "missed_within"},
 		{"run: x\nshards: {files: [a.fq]}\nfiles: [a.srt]\nresults: ['${LANJOBS_ITEM_STEM}.srt']", "", "pipe"},
 		{"run: x\nshards: {files: [a.fq]}\nfiles: ['{.}.srt']\nresults: ['${LANJOBS_ITEM_STEM}.srt']", "", "pipe"},
