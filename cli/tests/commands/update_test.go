@@ -164,12 +164,11 @@ func TestFilmWithoutHintsKeepsItsKeyAndIsUpdated(t *testing.T) {
 		return &b.api.jobs[len(b.api.jobs)-1].spec
 	}
 	stored := submit()
-	*stored = *adopttest.Old(stored)
 	stored.BuiltIn = true
 	recipe.FitForUpdate(stored, &task.Spec{}) // as a cluster of level 6 has stored it
 	stored.BuiltIn = false
 	b.expect(exit.Done, "retry", "film", "--update", "preset=fast")
-	if newest := stored.Newest(); newest.Level != 6 {
+	if newest := adopttest.Old(stored).Newest(); newest.Level != 6 {
 		t.Errorf("the stored job needs %+v, want level 6", newest)
 	}
 	if !given.Same(stored, submit()) {
