@@ -52,6 +52,7 @@ func TestAnOldSpecBecomesWhatItsFileMeansToday(t *testing.T) {
 		{"run: x\nschedule: {every: 1d, missed_within: 1h}", "", "missed_within"},
 		{"run: x\nshards: {files: [a.fq]}\nfiles: [a.srt]\nresults: ['${LANJOBS_ITEM_STEM}.srt']", "", "pipe"},
 		{"run: x\nshards: {files: [a.fq]}\nfiles: ['{.}.srt']\nresults: ['${LANJOBS_ITEM_STEM}.srt']", "", "pipe"},
+		{"run: |\n  #!/bin/bash\n  dump | gzip", "", "set +o pipefail"},
 		{echo, "shell: sh", "a pipe still hides"},
 		{"command: [x]\nsetup: echo 'a\\n'", "shell: sh", "a pipe still hides"},
 		{"stages:\n- name: a\n  run: x\n- name: b\n  " + echo, "shell: sh", "Stage b: The script has an echo"},

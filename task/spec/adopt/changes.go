@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lanjobs/task"
+	"lanjobs/task/spec/shell"
 	"lanjobs/task/text/paste"
 )
 
@@ -89,6 +90,11 @@ var rules = []struct {
 		func(p stagePair) bool { return len(scriptsOf(p.was)) > 0 && !keepsSh(p.was) },
 		"A failed program in a pipe or an unset variable fails the script",
 		"Write ${NAME:-} for an optional variable, or set shell: sh",
+	},
+	{
+		func(p stagePair) bool { return !p.was.Strict && shell.WrittenFor(p.was) == "bash" },
+		"A failed program in a pipe fails the script, also below a #! line for bash",
+		"To ignore that, write set +o pipefail",
 	},
 	{
 		func(p stagePair) bool { return keepsSh(p.was) },

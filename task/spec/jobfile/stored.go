@@ -114,6 +114,3 @@ func withStageKey(source, stage, key string, newValue func(old *yaml.Node) *yaml
 		}
 	})
 }
-
-// RunsOnlyOnWindows reports whether the default shell of a stage is PowerShell on each of its machines.
-func RunsOnlyOnWindows(st *task.StageSpec) bool { return runsOnlyOnWindows(st) }

@@ -17,7 +17,7 @@ import (
 func (b *builder) refuseSilentChanges(s *scope, st *task.StageSpec) {
 	b.refuseJoinedLines(s, "run")
 	b.refuseJoinedLines(s, "setup")
-	if runsOnlyOnWindows(st) {
+	if RunsOnlyOnWindows(st) {
 		return
 	}
 	if shell.IsStrict(st) {
@@ -29,8 +29,8 @@ func (b *builder) refuseSilentChanges(s *scope, st *task.StageSpec) {
 	b.refuseSavingTrap(s, st)
 }
 
-// runsOnlyOnWindows reports whether the default shell of a stage is PowerShell on each of its machines.
-func runsOnlyOnWindows(st *task.StageSpec) bool {
+// RunsOnlyOnWindows reports whether the default shell of a stage is PowerShell on each of its machines.
+func RunsOnlyOnWindows(st *task.StageSpec) bool {
 	excludesUnix := func(r task.Requirement) bool {
 		return r.Label == "os" && !r.Accepts("linux", true) && !r.Accepts("darwin", true)
 	}
