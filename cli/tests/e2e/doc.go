@@ -5,5 +5,5 @@
 //
 // Their nodes run as with --tempo 5, so that a stall of the machine causes no election, and no test allows for one. Earlier releases keep
 // the default. So do the tests whose names end in AtDefaultTempo: those of failover times, slow links and the README. These run one at a
-// time, and need a machine that is otherwise idle.
+// time, and only work of a low priority may run beside them.
 package e2e
