@@ -28,6 +28,7 @@ echo 'exec -a saver sh "$OUT/saver"' > "$OUT/save"; exec >> "$OUT/log"; `
 		"in the background":       exitTrap + `bash "$OUT/save" & wait; echo on`,
 		"behind another shell":    exitTrap + `sh -c 'bash "$OUT/save" & wait'; echo on`,
 		"in a pipe":               exitTrap + `bash "$OUT/save" | cat; echo on`,
+		"the trap of a member":    `main() { ` + exitTrap + `bash "$OUT/save" & wait; }; main >> "$OUT/log" | cat; echo on`,
 		"under timeout":           exitTrap + `timeout 1h bash "$OUT/save"; echo on`,
 		"beside a deaf helper":    exitTrap + `(trap '' TERM; exec sleep 600) & bash "$OUT/save"; echo on`,
 		"a trap of another file":  "cat > lib <<'END'\n" + exitTrap + "\nEND\n" + `. ./lib; bash "$OUT/save" & wait; echo on`,

@@ -148,11 +148,37 @@ func TestFatalErrorReachesTheExitTrapOfAnyScript(t *testing.T) {
 	})
 }
 
+func TestFirstLineForBashNamesAPipeInASubstitution(t *testing.T) {
+	inEachBash(t, func(t *testing.T, run func(string) (string, int)) {
+		if out, code := run("#!/usr/bin/env bash\nn=$(false | cat)"); code != 1 || !strings.Contains(out, "line 2, false has failed") {
+			t.Errorf("got %q and exit %d, want a failure with its place", out, code)
+		}
+	})
+}
+
+func TestBackgroundProgramOfAMemberReadsThePipe(t *testing.T) {
+	tier.Medium(t)
+	systemtest.NeedUnixPrograms(t, "bash")
+	const script = "f() { [[ a ]]; cat & wait $!; }; echo a | f | cat"
+	want, err := exec.Command("bash", "-c", script).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if out, _, err := runStage(t, t.TempDir(), strictStage(script), ""); out != string(want) {
+		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
 func TestFirstLineForBashGetsTheRuleForPipes(t *testing.T) {
 	inEachBash(t, func(t *testing.T, run func(string) (string, int)) {
 		for script, want := range map[string]int{
-			"(exit 3) | cat":                                  3,
-			"yes | head -1; : $UNSET":                         0,
+			"(exit 3) | cat":                                 3,
+			"yes | head -1; : $UNSET":                        0,
+			"(exit 3) | cat; true | cat; : ${PIPESTATUS[0]}": 3,
+			"f() { (exit 3) | cat; }; export -f f; f":        3,
+			"(exit 3) | cat & wait $!":                       3,
+			"case a in a) (exit 3) | cat & ;; esac\nwait $!": 3,
+			"echo 'has() { yes | grep -q y; }' > lib; . ./lib; : | cat; has; has | cat; : | has": 0,
 			"set +o pipefail; false | cat":                    0,
 			"false | cat; [ ${PIPESTATUS[0]} = 1 ] && exit 4": 4,
 		} {

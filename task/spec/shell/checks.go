@@ -33,7 +33,7 @@ var checkFunctions = sync.OnceValue(func() string {
 			line.WriteString(text + "; ")
 		}
 	}
-	return line.String()
+	return strings.TrimSuffix(line.String(), "; ")
 })
 
 // CutSubshellNote follows "SCRIPT: line N: " in the log if a pipeline has ended a subshell whose failure the script does not notice.
@@ -52,28 +52,29 @@ func Checked(st *task.StageSpec) string {
 	}
 	c := newChecker(st, script, file)
 	syntax.Walk(file, c.visit)
-	begin := ""
-	if ChecksPipes(st) && c.traps.needStopHandler() {
-		begin += stopHandler
-	}
-	if c.needsPipefail && !IsStrict(st) {
-		begin += "set -o pipefail; "
-	}
+	var begin []string
 	if len(c.before) > 0 || c.leavesPosix {
-		begin += checkFunctions()
+		begin = append(begin, checkFunctions())
 	}
-	if c.leavesPosix {
-		begin += "_lanjobs_leave_posix; "
+	for _, option := range []struct {
+		isNeeded bool
+		command  string
+	}{
+		{c.hasPipes && c.traps.needStopHandler(), stopHandler},
+		{c.needsPipefail, "set -o pipefail"},
+		{c.leavesPosix, "_lanjobs_leave_posix"},
+		{len(c.before) > 0 && c.traps.awaitMembers(), "_lanjobs_outlasts=1"},
+	} {
+		if option.isNeeded {
+			begin = append(begin, option.command)
+		}
 	}
-	if c.traps.handlesTerm && !c.traps.ignoresTerm && c.needsPipefail {
-		begin += "_lanjobs_outlasts=1; "
-	}
-	if begin == "" {
+	if begin == nil {
 		return script
 	}
-	checked := quietly(strings.TrimSuffix(begin, "; ")) + "; " + c.insert(script)
+	checked := "{ " + strings.Join(begin, "; ") + "; } 2>/dev/null; " + c.insert(script)
 	if c.hasGuardedTrap && !c.hasExited {
-		checked += "\n\n" + quietly("_lanjobs_end && :") // the last line may end with a backslash
+		checked += "\n\n" + aside("_lanjobs_end") // the last line may end with a backslash
 	}
 	return checked
 }
@@ -82,19 +83,19 @@ func Checked(st *task.StageSpec) string {
 type checker struct {
 	before, after map[uint]string
 
-	script    string
-	isStrict  bool
-	hasPipes  bool // see ChecksPipes
-	functions functions
-	roleOf    func(*syntax.Stmt) role
-	reports   map[*syntax.Stmt]report
-	traps     traps
-	choices   choices
-	inPipe    map[*syntax.Stmt]bool // the left parts of longer pipelines, which look like pipelines themselves
-	topLevel  []*syntax.Stmt
+	script      string
+	topLevel    []*syntax.Stmt
+	isStrict    bool
+	hasPipes    bool // see ChecksPipes
+	leavesPosix bool // see checks.sh
+	functions   functions
+	roleOf      func(*syntax.Stmt) role
+	reports     map[*syntax.Stmt]report
+	traps       traps
+	choices     choices
 
-	leavesPosix    bool // see checks.sh
-	needsPipefail  bool
+	inPipe         map[*syntax.Stmt]bool // the parts of longer pipelines, which may look like pipelines themselves
+	needsPipefail  bool                  // a pipeline gets no checks, and the script would lack that option
 	hasGuardedTrap bool
 	hasExited      bool // what follows an exit is data, as in a script that unpacks itself
 }
@@ -102,9 +103,19 @@ type checker struct {
 func newChecker(st *task.StageSpec, script string, file *syntax.File) *checker {
 	known := functionsOf(file)
 	return &checker{
-		before: map[uint]string{}, after: map[uint]string{}, inPipe: map[*syntax.Stmt]bool{},
-		script: script, isStrict: IsStrict(st), hasPipes: ChecksPipes(st), topLevel: file.Stmts, leavesPosix: IsStrict(st) && substitutesProcess(file),
-		functions: known, roleOf: rolesOf(file, known), reports: reportsOf(file, known), traps: trapsOf(file), choices: choicesOf(file, script),
+		before:      map[uint]string{},
+		after:       map[uint]string{},
+		script:      script,
+		topLevel:    file.Stmts,
+		isStrict:    IsStrict(st),
+		hasPipes:    ChecksPipes(st),
+		leavesPosix: IsStrict(st) && has(file, is[*syntax.ProcSubst]),
+		functions:   known,
+		roleOf:      rolesOf(file, known),
+		reports:     reportsOf(file, known),
+		traps:       trapsOf(file),
+		choices:     choicesOf(file, script),
+		inPipe:      map[*syntax.Stmt]bool{},
 	}
 }
 
@@ -114,14 +125,20 @@ func (c *checker) visit(node syntax.Node) bool {
 		return false
 	}
 	switch n := node.(type) {
+	case *syntax.File:
+		return !c.choices.tracesFunctions || c.checkWithoutFunctions(n)
 	case *syntax.FuncDecl: // another shell, which lacks checks.sh, may get its text
-		return !c.choices.exportsAll && (n.Name == nil || !slices.Contains(c.choices.exported, n.Name.Value))
-	case *syntax.CmdSubst: // the offsets do not count the backslashes that backquotes remove
+		return !c.choices.exports(n) || c.checkWithoutFunctions(n)
+	case *syntax.ParamExp: // bash 3.2 ends it at the first }
+		return false
+	case *syntax.CmdSubst:
 		c.inheritErrexit(n)
-		return !n.Backquotes || !strings.Contains(c.textOf(n), `\`)
+		return !has(n, isDocument) // bash 5.2 loses the ; that follows one in a substitution
+	case *syntax.ProcSubst:
+		return !has(n, isDocument)
 	case *syntax.Stmt:
 		c.hasExited = programOf(n) == "exit" && !n.Background && slices.Contains(c.topLevel, n)
-		if members := pipelineOf(n); len(members) > 1 {
+		if members := c.membersOf(n); members != nil && c.hasPipes {
 			c.checkPipeline(n, members)
 		} else if n.Cmd != nil && !n.Background {
 			c.checkForOldShells(n)
@@ -130,28 +147,64 @@ func (c *checker) visit(node syntax.Node) bool {
 	return true
 }
 
-func (c *checker) checkPipeline(pipeline *syntax.Stmt, members []*syntax.Stmt) {
-	parts := pipeline.Cmd.(*syntax.BinaryCmd)
+// membersOf returns the members of a whole pipeline, and nil for any other statement. It must get outer statements first.
+func (c *checker) membersOf(s *syntax.Stmt) []*syntax.Stmt {
+	parts, isBinary := s.Cmd.(*syntax.BinaryCmd)
+	if !isBinary || !isPipe(parts) {
+		return nil
+	}
 	c.inPipe[parts.X] = true
 	c.inPipe[parts.Y] = true
-	decidesItself := c.choices.setsPipefail || c.choices.readsPipeStatus
-	if c.inPipe[pipeline] || !c.hasPipes || decidesItself && !c.isStrict {
+	if c.inPipe[s] {
+		return nil
+	}
+	return pipelineOf(s)
+}
+
+// checkWithoutFunctions serves a text that cannot call checks.sh. Each failure in its pipelines counts, except before a question. It
+// returns false, as visit does for a node that it has dealt with.
+func (c *checker) checkWithoutFunctions(root syntax.Node) bool {
+	for node := range syntax.Preorder(root) {
+		s, isStatement := node.(*syntax.Stmt)
+		if !isStatement || !c.hasPipes || c.choices.setsPipefail {
+			continue
+		}
+		members := c.membersOf(s)
+		if members == nil || c.choices.readsResultOf(s) {
+			continue
+		}
+		c.needsPipefail = !c.isStrict
+		for i, allowed := range tolerancesOf(members, c.roleOf(s), c.functions) {
+			if allowed.asked == askedAlways && !has(members[i], isDocument) {
+				start, end := extentOf(members[i])
+				c.enclose(start, end, "{ ", " || :; }")
+			}
+		}
+	}
+	return false
+}
+
+func (c *checker) checkPipeline(pipeline *syntax.Stmt, members []*syntax.Stmt) {
+	decidesItself := c.choices.setsPipefail || c.choices.readsResultOf(pipeline)
+	if decidesItself && !c.isStrict {
 		return
 	}
-	c.needsPipefail = true
-	if pipeline.Background || strings.Contains(c.textOf(parts), "PIPESTATUS") { // a check would change $! or that array
+	if !c.isStrict {
+		c.lendPipefail(pipeline, members)
+	}
+	if pipeline.Background || has(pipeline, readsLastCommand) { // a check would change $!, or what the pipeline reads
 		return
 	}
 	last := members[len(members)-1]
 	if !decidesItself && c.mayName(last) {
 		c.stopOldBash(members[0], last)
-		c.checkMember(last, noTolerance, named)
+		c.checkMember(last, noTolerance, c.reportOf(last, named))
 	}
 	for i, allowed := range tolerancesOf(members, c.roleOf(pipeline), c.functions) {
 		member := members[i]
 		switch {
 		case !decidesItself:
-			c.checkMember(member, allowed, c.reports[member])
+			c.checkMember(member, allowed, c.reportOf(member, c.reports[member]))
 		case allowed.asked != notAsked && !c.choices.setsPipefail: // it has not asked for the pipefail that would spoil the answer
 			c.checkMember(member, tolerance{asked: notAsked, cutOff: true}, silent)
 		case c.reports[member] == cutsSubshell:
@@ -160,12 +213,40 @@ func (c *checker) checkPipeline(pipeline *syntax.Stmt, members []*syntax.Stmt) {
 	}
 }
 
+// lendPipefail turns pipefail on for one pipeline of a script with a #! line. The files that such a script sources must not get it.
+func (c *checker) lendPipefail(pipeline *syntax.Stmt, members []*syntax.Stmt) {
+	if pipeline.Background || has(pipeline, readsLastCommand) { // bash 3.2 looks at the option only when it waits
+		c.needsPipefail = true
+		return
+	}
+	lend, takeBack := "{ "+aside("_lanjobs_lend")+"; ", aside("_lanjobs_take_back")
+	start, _ := extentOf(members[0])
+	last := members[len(members)-1]
+	lastStart, end := extentOf(last)
+	c.enclose(start, end, lend, "; "+takeBack+"; }")
+	if c.traps.areUnknown {
+		c.enclose(lastStart, end, "{ "+takeBack+"; ", "; }")
+	}
+}
+
+// reportOf corrects a report for a script with a #! line. It has no -e inside $(…), but fails if that ends in a failure.
+func (c *checker) reportOf(member *syntax.Stmt, how report) report {
+	if how == named && !c.isStrict && c.roleOf(member).isSubstituted {
+		return namedWithoutErrexit
+	}
+	return how
+}
+
 // mayName reports whether the last member of a pipeline can get a check, which only serves to name it. Under lastpipe it may set variables,
 // and bash 3.2 would run no ERR trap after it.
 func (c *checker) mayName(last *syntax.Stmt) bool {
-	program := programOf(last)
-	isProgram := program != "" && c.functions[program] == nil && !listed("read mapfile readarray", program)
-	return isProgram && c.reports[last] != silent && !c.traps.handlesError && !c.traps.areUnknown
+	isWanted := c.isProgram(last) && c.reports[last] != silent
+	return isWanted && !c.choices.setsLastPipe && !c.traps.handlesError && !c.traps.areUnknown
+}
+
+// isProgram reports whether a statement is a simple command that calls no function of the script.
+func (c *checker) isProgram(s *syntax.Stmt) bool {
+	return programOf(s) != "" && c.functions[programOf(s)] == nil
 }
 
 // plainName matches a name that needs no quotes.
@@ -183,7 +264,8 @@ func (c *checker) checkMember(s *syntax.Stmt, allowed tolerance, how report) {
 	}
 	start, end := extentOf(s)
 	judge := fmt.Sprintf("_lanjobs_judge %s %t %s %d %s", allowed.asked, allowed.cutOff, cmp.Or(string(how), "-"), s.Pos().Line(), name)
-	c.enclose(start, end, "{ "+quietly("_lanjobs_open")+"; ( "+quietly("_lanjobs_start && :")+"; ", " ); "+aloud(judge)+"; }")
+	opening := quietly(fmt.Sprintf("_lanjobs_open %t", !c.isProgram(s)))
+	c.enclose(start, end, "{ "+opening+"; ( "+aside("_lanjobs_start")+"; ", " ); "+judge+"; }")
 	// The shell has the exit code 1 too, if it cannot open a file or lacks a variable. So this check stands inside the redirections.
 	isInside := func(r *syntax.Redirect) bool { return r.Pos().Offset() < s.Cmd.End().Offset() }
 	if allowed.noMatch && !slices.ContainsFunc(s.Redirs, isInside) {
@@ -191,11 +273,12 @@ func (c *checker) checkMember(s *syntax.Stmt, allowed tolerance, how report) {
 	}
 }
 
-// quietly hides commands from set -x.
-func quietly(commands string) string { return "{ " + commands + "; } 2>/dev/null" }
+// quietly hides commands from set -x. After a group with redirections that leave out the input, bash would give /dev/null to the next
+// program in the background, even inside a pipeline.
+func quietly(commands string) string { return "{ " + commands + "; } 2>/dev/null <&0" }
 
-// aloud is like quietly, but the commands have the script's standard error as the file 3.
-func aloud(commands string) string { return "{ " + commands + "; } 3>&2 2>/dev/null" }
+// aside calls a function of checks.sh that returns the exit code which it has found. That code must not count as a second failure.
+func aside(function string) string { return quietly(function + " && :") }
 
 // enclose puts texts around a part of the script, inside those that it already has.
 func (c *checker) enclose(start, end uint, before, after string) {
@@ -212,11 +295,6 @@ func (c *checker) insert(script string) string {
 	return out.String() + c.after[uint(len(script))]
 }
 
-func (c *checker) textOf(node syntax.Node) string {
-	end := min(node.End().Offset(), uint(len(c.script)))
-	return c.script[min(node.Pos().Offset(), end):end]
-}
-
 // extentOf returns the offsets of a statement with its redirections, but without a ! before it and the text of its here-documents.
 func extentOf(s *syntax.Stmt) (start, end uint) {
 	start = s.End().Offset()
@@ -228,63 +306,4 @@ func extentOf(s *syntax.Stmt) (start, end uint) {
 		end = max(end, r.Word.End().Offset())
 	}
 	return start, end
-}
-
-// choices are what a script does that a check would disturb.
-type choices struct {
-	setsPipefail    bool // or unsets it
-	readsPipeStatus bool
-	exported        []string // functions that it exports or prints
-	exportsAll      bool
-}
-
-// The flags with which declare takes functions, and set exports all.
-var (
-	functionFlag = lazy.Regexp(`^-[a-z]*f[a-z]*$`)
-	exportFlag   = lazy.Regexp(`^(-[a-zA-Z]*a[a-zA-Z]*|allexport)$`)
-)
-
-func choicesOf(file *syntax.File, script string) (c choices) {
-	first, _ := Shebang(script)
-	c.setsPipefail = slices.ContainsFunc(first.Args, func(arg string) bool { return strings.Contains(arg, "pipefail") })
-	for node := range syntax.Preorder(file) {
-		switch n := node.(type) {
-		case *syntax.Lit:
-			c.readsPipeStatus = c.readsPipeStatus || n.Value == "PIPESTATUS"
-		case *syntax.DeclClause:
-			c.noteDeclaration(n)
-		case *syntax.Stmt:
-			words := wordsOf(n)
-			switch programOf(n) {
-			case "set", "shopt":
-				c.setsPipefail = c.setsPipefail || slices.Contains(words, "pipefail")
-				c.exportsAll = c.exportsAll || slices.ContainsFunc(words, exportFlag().MatchString)
-			case "type":
-				c.exported = append(c.exported, words[1:]...)
-			case "trap", "eval":
-				c.readsPipeStatus = c.readsPipeStatus || strings.Contains(strings.Join(words, " "), "PIPESTATUS")
-			}
-		}
-	}
-	return c
-}
-
-// noteDeclaration looks for export -f NAME and declare -f NAME.
-func (c *choices) noteDeclaration(declaration *syntax.DeclClause) {
-	var names []string
-	hasFunctions, hasUnknownName := false, false
-	for _, arg := range declaration.Args {
-		switch {
-		case arg.Name != nil:
-			names = append(names, arg.Name.Value)
-		case arg.Value != nil && functionFlag().MatchString(arg.Value.Lit()):
-			hasFunctions = true
-		case arg.Value != nil && !strings.HasPrefix(arg.Value.Lit(), "-"):
-			hasUnknownName = true
-		}
-	}
-	if hasFunctions {
-		c.exported = append(c.exported, names...)
-		c.exportsAll = c.exportsAll || hasUnknownName || names == nil
-	}
 }

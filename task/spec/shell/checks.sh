@@ -4,21 +4,52 @@
 
 _lanjobs_outlasts=
 _lanjobs_opened=
+_lanjobs_lent=
+
+# keep returns the exit code that the function before it has seen.
+_lanjobs_keep() {
+	return "$_lanjobs_code"
+}
+
+# lend and take_back enclose a pipeline of a script that does not run with pipefail.
+_lanjobs_lend() {
+	_lanjobs_code=$?
+	shopt -qo pipefail || _lanjobs_lent=1
+	set -o pipefail
+	return "$_lanjobs_code"
+}
+
+_lanjobs_take_back() {
+	_lanjobs_code=$?
+	[ -z "$_lanjobs_lent" ] || set +o pipefail
+	_lanjobs_lent=
+	return "$_lanjobs_code"
+}
 
 # A member of a pipeline runs as: open; ( start; MEMBER ); judge. All of that is in the member's own process.
+# The argument says whether the member has commands inside it, for which set -E runs the script's ERR trap.
 _lanjobs_open() {
 	_lanjobs_code=$?
 	_lanjobs_flags=$-
-	set +e
+	set +ex
+	_lanjobs_traps=
+	case $1$- in
+	true*E*) _lanjobs_traps=$(trap -p ERR) ;;
+	esac
 	[ -z "${BASH_VERSION-}" ] || trap - ERR
-	# The script's own trap for SIGTERM must run only after the member's program has ended.
 	[ -z "$_lanjobs_outlasts" ] || trap : TERM
 }
 
 _lanjobs_start() {
-	[ -z "$_lanjobs_outlasts" ] || trap 'exit 143' TERM
+	[ -z "$_lanjobs_outlasts" ] || trap 'wait; exit 143' TERM
+	[ -z "$_lanjobs_lent" ] || set +o pipefail
+	_lanjobs_lent=
+	eval "$_lanjobs_traps"
 	case $_lanjobs_flags in
 	*e*) set -e ;;
+	esac
+	case $_lanjobs_flags in
+	*x*) set -x ;;
 	esac
 	return "$_lanjobs_code"
 }
@@ -33,7 +64,8 @@ _lanjobs_judge() {
 	_lanjobs_code=$?
 	[ "$_lanjobs_code" != 0 ] && [ "$1" != always ] || exit 0
 	# SIGPIPE may have come from another pipe or a socket. Then the reader is still there, and takes this line break.
-	[ "$2 $_lanjobs_code" != 'true 141' ] || (echo) || exit 0
+	[ "$2 $_lanjobs_code" != 'true 141' ] || (echo) 2>/dev/null || exit 0
+	[ "$3" != insists ] || _lanjobs_flags=e
 	# Inside a condition, the shell ignores -e.
 	(set -e; false; exit 0)
 	case $?$_lanjobs_flags in
@@ -46,10 +78,10 @@ _lanjobs_judge() {
 _lanjobs_report() {
 	case $3$(set +o) in
 	-*) ;;
-	*'-o pipefail'*) echo "[lanjobs: in line $4, $5 has failed in a pipe with exit code $_lanjobs_code]" >&3 ;;
+	*'-o pipefail'*) echo "[lanjobs: in line $4, $5 has failed in a pipe with exit code $_lanjobs_code]" >&2 ;;
 	*) return ;;
 	esac
-	[ "$3" != cuts ] || echo "$0: line $4: a pipeline has failed, and the rest of its subshell did not run" >&3
+	[ "$3" != cuts ] || echo "$0: line $4: a pipeline has failed, and the rest of its subshell did not run" >&2
 }
 
 # The rest is for the bash 3.2 of macOS, and for BusyBox.
@@ -70,25 +102,10 @@ _lanjobs_inherit() {
 	return "$_lanjobs_code"
 }
 
-# keep returns the exit code that the function before it has seen.
-_lanjobs_keep() {
-	return "$_lanjobs_code"
-}
-
-# unmute gives the script's ERR trap its standard error back, unless that would show these functions to set -x.
-_lanjobs_unmute() {
-	case $- in
-	*x*) ;;
-	*) exec 2>&3 ;;
-	esac
-}
-
-# stop fails as a simple command, which every shell notices.
-_lanjobs_stop() {
+# is_missed reports whether a command has failed in a bash that may go on.
+_lanjobs_is_missed() {
 	_lanjobs_code=$?
-	[ "$_lanjobs_code" != 0 ] && [ "${BASH_VERSINFO-4}" -lt 4 ] || return 0
-	_lanjobs_unmute
-	return "$_lanjobs_code"
+	[ "$_lanjobs_code" != 0 ] && [ "${BASH_VERSINFO-4}" -lt 4 ]
 }
 
 _lanjobs_ran() {
@@ -96,19 +113,19 @@ _lanjobs_ran() {
 	return "$_lanjobs_code"
 }
 
-_lanjobs_stop_unless_ran() {
+_lanjobs_has_not_run() {
 	_lanjobs_code=$?
-	[ -z "$_lanjobs_opened" ] || { _lanjobs_opened=; return 0; }
-	_lanjobs_unmute
-	return "$_lanjobs_code"
+	[ -n "$_lanjobs_opened" ] || return 0
+	_lanjobs_opened=
+	return 1
 }
 
-# guard_trap puts check_exit before the action of the script's EXIT trap.
+# guard_trap puts has_died before the action of the script's EXIT trap.
 _lanjobs_guard_trap() {
 	_lanjobs_code=$?
 	[ "${BASH_VERSINFO-4}" -lt 4 ] && [ "$BASH_SUBSHELL" = 0 ] || return "$_lanjobs_code"
 	eval "set -- $(trap -p EXIT)"
-	_lanjobs_guard='{ _lanjobs_check_exit $? "$BASH_COMMAND" && :; } 3>&2 2>/dev/null; '
+	_lanjobs_guard='if { _lanjobs_has_died $? "$BASH_COMMAND"; } 2>/dev/null; then _lanjobs_die || :; else { _lanjobs_keep && :; } 2>/dev/null; fi; '
 	_lanjobs_action=${3-}
 	_lanjobs_action=${_lanjobs_action//"$_lanjobs_guard"/}
 	# shellcheck disable=SC2064 # the variables hold the code
@@ -122,12 +139,16 @@ _lanjobs_end() {
 }
 
 # If the exit code is 0 although the script has neither reached its end nor called exit, a fatal error has ended it.
-_lanjobs_check_exit() {
+_lanjobs_has_died() {
+	_lanjobs_code=$1
 	case "$1${_lanjobs_ended-}: $2 " in
-	0:*' exit '*) return 0 ;;
-	0:*) ;;
-	*) return "$1" ;;
+	0:*' exit '*) return 1 ;;
+	0:*) return 0 ;;
 	esac
-	(false; eval "$_lanjobs_action") 2>&3
+	return 1
+}
+
+_lanjobs_die() {
+	(false; eval "$_lanjobs_action")
 	exit 1
 }

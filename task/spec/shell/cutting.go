@@ -14,6 +14,8 @@ type report string
 const (
 	silent report = ""      // the script tests the failure, or goes on without a loss, as in echo "$(a | b)"
 	named  report = "names" // the failure ends the script
+	// namedWithoutErrexit is for a substitution in which -e is off.
+	namedWithoutErrexit report = "insists"
 	// cutsSubshell skips commands although the script goes on: the failure ends a subshell whose exit code nobody reads, as in
 	// ( a | b; c ) & wait. The task then fails.
 	cutsSubshell report = "cuts"

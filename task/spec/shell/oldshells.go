@@ -15,7 +15,7 @@ func (c *checker) checkForOldShells(s *syntax.Stmt) {
 	switch command := s.Cmd.(type) {
 	case *syntax.CallExpr: // after a fatal error, bash 3.2 exits with 0 if it has an EXIT trap
 		if !c.inPipe[s] && (sourcesFile(s) || setsTrap(wordsOf(s), exitSignals)) {
-			c.enclose(start, end, "{ ", "; "+quietly("_lanjobs_guard_trap && :")+"; }")
+			c.enclose(start, end, "{ ", "; "+aside("_lanjobs_guard_trap")+"; }")
 			c.hasGuardedTrap = true
 		}
 	case *syntax.TestClause:
@@ -23,22 +23,31 @@ func (c *checker) checkForOldShells(s *syntax.Stmt) {
 			c.stopOldBash(s, s)
 		}
 	case *syntax.ArithmCmd:
-		if !isTested && !changesVariable(command) { // ((n++)) is false for 0, and right in a script for a Mac
+		if !isTested && !has(command, changesVariable) { // ((n++)) is false for 0, and right in a script for a Mac
 			c.stopOldBash(s, s)
 		}
 	case *syntax.Block, *syntax.IfClause, *syntax.WhileClause, *syntax.ForClause, *syntax.CaseClause:
 		if !isTested && slices.ContainsFunc(s.Redirs, isFile) { // both go on if they cannot open the file
-			c.enclose(start, end, "{ ", "; "+aloud("_lanjobs_stop_unless_ran; _lanjobs_keep && :")+"; }")
-			c.enclose(start, command.End().Offset(), "{ ", "; "+quietly("_lanjobs_ran && :")+"; }")
+			c.enclose(start, end, "{ ", "; "+failIf("_lanjobs_has_not_run")+"; }")
+			c.enclose(start, command.End().Offset(), "{ ", "; "+aside("_lanjobs_ran")+"; }")
 		}
 	}
 }
 
 // stopOldBash lets -e apply to the text from one statement to another. bash 3.2 applies it only to some kinds of commands.
 func (c *checker) stopOldBash(first, last *syntax.Stmt) {
+	if c.choices.readsLastWord {
+		return
+	}
 	start, _ := extentOf(first)
 	_, end := extentOf(last)
-	c.enclose(start, end, "{ ", "; "+aloud("_lanjobs_stop; _lanjobs_keep && :")+"; }")
+	c.enclose(start, end, "{ ", "; "+failIf("_lanjobs_is_missed")+"; }")
+}
+
+// failIf returns a command that keeps the exit code. If a function of checks.sh says so, it fails as a simple command, which every shell
+// notices. The script's ERR trap then has its standard error.
+func failIf(function string) string {
+	return "if " + quietly(function) + "; then _lanjobs_keep; else " + aside("_lanjobs_keep") + "; fi"
 }
 
 // inheritErrexit keeps -e inside a substitution of a script that leaves the POSIX mode.
@@ -51,30 +60,15 @@ func (c *checker) inheritErrexit(substitution *syntax.CmdSubst) {
 	if substitution.Backquotes {
 		opening = len("`")
 	}
-	c.before[substitution.Left.Offset()+uint(opening)] += quietly("_lanjobs_inherit && :") + "; "
+	c.before[substitution.Left.Offset()+uint(opening)] += aside("_lanjobs_inherit") + "; "
 }
 
-func substitutesProcess(root syntax.Node) bool {
-	for node := range syntax.Preorder(root) {
-		if _, isProcess := node.(*syntax.ProcSubst); isProcess {
-			return true
-		}
-	}
-	return false
-}
-
-func changesVariable(root syntax.Node) bool {
-	for node := range syntax.Preorder(root) {
-		switch n := node.(type) {
-		case *syntax.UnaryArithm:
-			if n.Op == syntax.Inc || n.Op == syntax.Dec {
-				return true
-			}
-		case *syntax.BinaryArithm:
-			if listed("= += -= *= /= %= &= |= ^= <<= >>=", n.Op.String()) {
-				return true
-			}
-		}
+func changesVariable(node syntax.Node) bool {
+	switch n := node.(type) {
+	case *syntax.UnaryArithm:
+		return n.Op == syntax.Inc || n.Op == syntax.Dec
+	case *syntax.BinaryArithm:
+		return listed("= += -= *= /= %= &= |= ^= <<= >>=", n.Op.String())
 	}
 	return false
 }

@@ -123,11 +123,13 @@ func questionOf(last *syntax.Stmt, how role) asked {
 		return notAsked
 	}
 	discards := func(r *syntax.Redirect) bool { return setsOutput(r) && r.Word.Lit() == "/dev/null" }
-	filters := how.isSubstituted || how.isSaved || slices.ContainsFunc(args, invertFlag().MatchString)
+	isQuiet := slices.ContainsFunc(args, quietFlag().MatchString) || slices.ContainsFunc(last.Redirs, discards)
+	isKept := how.isSubstituted || how.isSaved
+	inverts := slices.ContainsFunc(args, invertFlag().MatchString)
 	switch {
-	case how.isCondition, slices.ContainsFunc(args, quietFlag().MatchString), slices.ContainsFunc(last.Redirs, discards):
+	case isQuiet, how.isCondition && !(isKept && inverts):
 		return askedAlways
-	case how.isTested && !filters:
+	case how.isTested && !isKept && !inverts:
 		return askedInTest
 	}
 	return notAsked

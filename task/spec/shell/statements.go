@@ -9,6 +9,34 @@ import (
 
 // This file has small questions about the statements of a syntax tree.
 
+// has reports whether a tree has a node of some kind.
+func has(root syntax.Node, isMeant func(syntax.Node) bool) bool {
+	for node := range syntax.Preorder(root) {
+		if isMeant(node) {
+			return true
+		}
+	}
+	return false
+}
+
+func is[T syntax.Node](node syntax.Node) bool {
+	_, fits := node.(T)
+	return fits
+}
+
+func isDocument(node syntax.Node) bool {
+	r, isRedirection := node.(*syntax.Redirect)
+	return isRedirection && (r.Op == syntax.Hdoc || r.Op == syntax.DashHdoc)
+}
+
+// reads returns a function that reports whether a node reads a variable.
+func reads(name string) func(syntax.Node) bool {
+	return func(node syntax.Node) bool {
+		p, isVariable := node.(*syntax.ParamExp)
+		return isVariable && p.Param != nil && p.Param.Value == name
+	}
+}
+
 // pipelineOf returns the members of a pipeline, or else the statement itself.
 func pipelineOf(s *syntax.Stmt) []*syntax.Stmt {
 	if n, isBinary := s.Cmd.(*syntax.BinaryCmd); isBinary && isPipe(n) {
@@ -117,11 +145,8 @@ func readsExitCode(s *syntax.Stmt) bool {
 // hasExitCode reports whether a node has $? outside its substitutions.
 func hasExitCode(root syntax.Node) (found bool) {
 	syntax.Walk(root, func(node syntax.Node) bool {
-		if p, isVariable := node.(*syntax.ParamExp); isVariable && p.Param != nil && p.Param.Value == "?" {
-			found = true
-		}
-		_, isSubstitution := node.(*syntax.CmdSubst)
-		return !isSubstitution
+		found = found || reads("?")(node)
+		return !is[*syntax.CmdSubst](node)
 	})
 	return found
 }

@@ -61,10 +61,14 @@ func trapsOf(file *syntax.File) (t traps) {
 
 func (t traps) needStopHandler() bool { return (t.handlesExit || t.areUnknown) && !t.handlesTerm }
 
+// awaitMembers reports whether the subshells of a pipeline's checks must outlive SIGTERM. A trap would otherwise run while the programs of
+// that pipeline still save, and one that a member has set would run with $? = 0.
+func (t traps) awaitMembers() bool { return (t.handlesTerm || t.needStopHandler()) && !t.ignoresTerm }
+
 // stopHandler lets SIGTERM run the EXIT trap with $? = 143, but only after the script's programs have ended: with train & wait, that trap
 // must not delete the folder into which train still saves. The shell cannot tell when they have, so it stops itself, and
 // process.Stop.ResumeShell continues it.
-const stopHandler = `trap '{ [ ! -e "${LANJOBS_STOP-}" ] || kill -STOP $$; } 2>/dev/null; exit 143' TERM; `
+const stopHandler = `trap '{ [ ! -e "${LANJOBS_STOP-}" ] || kill -STOP $$; } 2>/dev/null; exit 143' TERM`
 
 // HasStopHandler reports whether Checked gives a stage's script the handler with which its shell stops itself at SIGTERM.
 func HasStopHandler(st *task.StageSpec) bool {

@@ -141,6 +141,9 @@ func (l *leaver) readScript(in *interpreter, words []string, behind string, dept
 			}
 			u.isCode = !isOnlyValue && (in != ssh || isRemoteCode(text, word, u.name))
 			u.quoting, u.behind = found.spots[n].quoting, behind
+			if u.quoting == bare && isInBraces(word, markOf(n)) {
+				u.isCode = false
+			}
 			if found.err != nil { // a shell may know what our parser does not
 				u.quoting = document // its form fits with and without double quotes
 			}
@@ -149,6 +152,14 @@ func (l *leaver) readScript(in *interpreter, words []string, behind string, dept
 	for _, call := range found.calls {
 		l.readCommand(call, behind, depth+1)
 	}
+}
+
+var openBrace = lazy.Regexp(`(^|[^$])\{[^\s{}]*$`)
+
+// isInBraces reports whether a mark stands in a list or a range such as {1..N}, which bash expands before any variable.
+func isInBraces(text, mark string) bool {
+	before, _, _ := strings.Cut(text, mark)
+	return openBrace().MatchString(before)
 }
 
 // isRemoteCode reports whether a variable in a word of the command of ssh may be one of the remote shell. A command without any syntax sets

@@ -94,6 +94,7 @@ func TestOnlyShellCodeKeepsItsVariables(t *testing.T) {
 	env := []task.KV{{Name: "D", Value: "data"}, {Name: "LINE", Value: "a | b"}}
 	for line, want := range map[string]string{
 		`bash¦-o¦pipefail¦-c¦ls ${D}¦sh¦${D}`:             `bash¦-o¦pipefail¦-c¦ls ${D}¦sh¦data`,
+		`bash¦-c¦echo x.{a,${D}} {1..${D}} ${D}`:          `bash¦-c¦echo x.{a,data} {1..data} ${D}`,
 		`sudo¦bash¦-c¦ls "/srv/${D}" ${i}`:                `sudo¦bash¦-c¦ls "/srv/${D-data}" ${i}`,
 		`docker¦run¦-v¦${D}:/d¦python¦sh¦-c¦ls ${D}`:      `docker¦run¦-v¦data:/d¦python¦sh¦-c¦ls ${D-data}`,
 		`docker¦run¦--entrypoint¦sh¦image¦-c¦ls ${D}`:     `docker¦run¦--entrypoint¦sh¦image¦-c¦ls ${D-data}`,
