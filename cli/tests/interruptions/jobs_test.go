@@ -143,7 +143,7 @@ var excuses = []struct {
 	{"it makes no files", []place{
 		{file: "count.yaml"}, {"README.md", "--schedule"}, {"alerts.md", "task progress"}, {"alerts.md", "name: notify"},
 		{"shards.md", "name: greet"}, {"shards.md", "name: sums"}, {"shards.md", "name: welcome"},
-		{"environment.md", "printenv MODE"}, {"environment.md", "printenv OMP_NUM"}, {"environment.md", "printenv OMP_SCHEDULE"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
+		{"environment.md", "printenv MODE"}, {"environment.md", "nice sh -c"}, {"environment.md", "printenv OMP_NUM"}, {"environment.md", "printenv OMP_SCHEDULE"}, {"environment.md", "ssh"}, {"gpus.md", "vllm"},
 		{"http-api.md", "name: announce"}, {"job-files.md", "name: hello"}, {"machines.md", "hostname"}, {"queues.md", "sleep"}, {"team.md", "sleep"},
 		{"run.md", "seq 100"}, {"run.md", "basename"}, {"run.md", "wc -l"}, {"run.md", "cut -d"}, {"run.md", "echo {+}"}, {"run.md", "{model}"},
 		{"run.md", "{seed}"}, {"run.md", "uname"}, {"run.md", "exit 3"},

@@ -25,7 +25,7 @@ var (
 )
 
 func TestOnlyOriginReadsWhatWasTyped(t *testing.T) {
-	const owners = "task/spec/origin task/spec/jobfile task/spec/validate cli/tests" // the reader, the writer, the limits
+	const owners = "task/spec/origin task/spec/jobfile task/spec/validate cli/tests task/spec/adopt/adopttest" // the reader, the writer, the limits, tests
 	for name, text := range sourcesIn(t, "cli fsm node task transport") {
 		mayRead := slices.ContainsFunc(wordsOfWhatWasTyped, func(word string) bool { return strings.Contains(text, word) })
 		if within(name, owners) || path.Dir(name) == "task" || !mayRead {

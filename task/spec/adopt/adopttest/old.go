@@ -5,12 +5,10 @@ import (
 	"strings"
 
 	"lanjobs/task"
-	"lanjobs/task/spec/origin"
 )
 
 // Old returns a copy of a spec that was just loaded, as 0.13.0 has made it of the same job file.
 func Old(today *task.Spec) *task.Spec {
-	file := origin.Of(today).File()
 	spec := *today
 	spec.KeepsResults = false
 	spec.Files = task.OnlyFiles(spec.Files)
@@ -19,10 +17,10 @@ func Old(today *task.Spec) *task.Spec {
 		st.GuardsFiles = false
 		st.KeepsWritten = false
 		st.LiteralFiles = nil
-		if !strings.Contains(file, "attempts") && !st.StartsOnce() {
+		if !strings.Contains(spec.Source, "attempts") && !st.StartsOnce() {
 			st.Retry.Attempts = task.DefaultRetry().Attempts
 		}
-		if st.Lease.Auto && !strings.Contains(file, "auto") {
+		if st.Lease.Auto && !strings.Contains(spec.Source, "auto") {
 			st.Lease = task.DefaultLease(task.DefaultTTL)
 		}
 		return st
