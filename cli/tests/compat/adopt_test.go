@@ -64,7 +64,7 @@ func TestSpecsOfReleasesGetTheDefaultsOfTheirJobFiles(t *testing.T) {
 func awaitAdoption(d *harness.Desk) {
 	d.T.Helper()
 	var jobs apitype.List[apitype.JobView]
-	if err := json.Unmarshal([]byte(answer(d, "ls --all")), &jobs); err != nil || len(jobs.Items) == 0 {
+	if err := json.Unmarshal([]byte(answer(d, "ls")), &jobs); err != nil || len(jobs.Items) == 0 {
 		d.T.Fatalf("got %d jobs: %v", len(jobs.Items), err)
 	}
 	const strict = `"guards_files": true`

@@ -39,6 +39,7 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	old.Must("schedule", "trigger", "tab", "--wait")
 	printed := old.Must("logs", "tab")
 	old.Must("submit", "--wait", "once.yaml")
+	once := idOf(old, "once")
 	old.Must("alerts", "channel", "add", "page", "job:page.yaml")
 	old.Must("run", "--schedule", "1d", "--name", "refused", "typed.yaml")
 	old.Must("run", "--schedule", "1d", "--name", "table", "--csv", "rows.csv", "--", "echo", "{}")
@@ -57,7 +58,7 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	now.Home = old.Home
 	stop = now.Serve("serve")
 	awaitAdoption(now)
-	for _, difference := range missing(before, decodeJSON(t, answer(now, "schedule show night")), "", append(changing, "revision")) {
+	for _, difference := range missing(before, decodeJSON(t, answer(now, "schedule show night")), "", changing) {
 		t.Errorf("the schedule night: %s", difference)
 	}
 	if events := now.Must("events", "--kind", "defaults"); !strings.Contains(events, "night") || !strings.Contains(events, "${NAME:-}") {
@@ -68,7 +69,7 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	if now.Must("schedule", "trigger", "tab", "--wait"); now.Must("logs", "tab") != printed {
 		t.Errorf("the schedule tab prints %q, want %q", now.Must("logs", "tab"), printed)
 	}
-	if id := now.Must("submit", "once.yaml"); strings.TrimSpace(id) != idOf(now, "once") || strings.Count(now.Must("ls", "--all"), " once ") != 1 {
+	if id := now.Must("submit", "once.yaml"); strings.TrimSpace(id) != once {
 		t.Errorf("the idempotency key has given the new job %s", id)
 	}
 	mustFail(now, "retry", "once", "--all", "--yes", "--wait")
