@@ -102,3 +102,15 @@ func TestAnUpgradeShowsInStatus(t *testing.T) {
 	}
 	shows("", "")
 }
+
+// The command of 0.14.0 prints the hint of a running upgrade, and knows nothing else about the new defaults.
+func TestRunningUpgradeNamesTheSchedulesThatChange(t *testing.T) {
+	c := upgradable(t)
+	c.submitSpec(&task.Spec{Name: "night", Queue: task.DefaultQueue, Schedule: &task.Schedule{Every: task.Day, Overlap: task.OverlapSkip},
+		Stages: []task.StageSpec{{Name: "main", When: task.WhenSuccess, Run: "dump | gzip", Shards: 1, Lease: task.DefaultLease(task.DefaultTTL), Retry: task.DefaultRetry()}}})
+	var v apitype.UpgradeView
+	c.ask("POST", "/v1/upgrade", upgradeBody("1.5.0", fsm.Level, allSystems...)).ok(&v)
+	if !strings.Contains(v.Hint, "night") || !strings.Contains(v.Hint, "${NAME:-}") {
+		t.Errorf("got the hint %q, want the schedule and its step", v.Hint)
+	}
+}
