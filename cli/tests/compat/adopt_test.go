@@ -30,6 +30,16 @@ func specOf(t *testing.T, printed any) *task.Spec {
 	return spec
 }
 
+// setAdoptedAttempts gives the JSON of a spec that an earlier release has printed the attempts that it has today.
+func setAdoptedAttempts(t *testing.T, printed any) {
+	stages := printed.(map[string]any)["stages"].([]any)
+	for i, st := range adopt.Spec(specOf(t, printed)).Stages[:len(stages)] {
+		if st.Workdir != "" {
+			stages[i].(map[string]any)["retry"].(map[string]any)["attempts"] = float64(st.Retry.Attempts)
+		}
+	}
+}
+
 // defaultsOf returns what a spec has of the defaults that package adopt derives from its job file.
 func defaultsOf(spec *task.Spec) (values []any) {
 	for _, st := range spec.Stages {

@@ -30,6 +30,7 @@ func TestJobsWithWorkdirsOfReleasesOpenWhole(t *testing.T) {
 		d.Behind = time.Since(capturedAt(t, commit)) - time.Hour // finished jobs expire
 		unpack(d, commit, "workdirs.zip", "data")
 		d.Serve("serve")
+		awaitAdoption(d)
 		sameAnswersAs(d, filepath.Join(harness.CompatDir, commit, "workdirs.json"), nil)
 		checkImportedScheduleRuns(d)
 		checkRetryStartsAtUndoneStage(d)
