@@ -30,7 +30,7 @@ func (c *Call) audience() audience {
 
 // asked returns the audience of a question that --yes skips. A command without that flag asks nobody, since no script could skip its question.
 func (c *Call) asked() audience {
-	takesYes := c.Command.Takes&(TakesYes|TakesLenientYes) != 0
+	takesYes := c.Command.Takes&TakesYes != 0
 	if c.Opt.Yes || !takesYes {
 		return nobody
 	}

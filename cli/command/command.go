@@ -116,7 +116,6 @@ func (c *Call) Read(u *urfave.Context) error {
 	if c.Screen.ErrTTY && !c.Screen.Quiet {
 		c.Reach.Slow = func(text string) { c.Report.Note("%s", text) }
 	}
-	c.noteIgnoredVariables()
 	c.API = c.Reach.Client()
 	c.API.Stale = sync.OnceFunc(func() {
 		c.Report.Note("lanjobs: no leader answers, so this information may be out of date. More: %s", paste.Command("lanjobs status"))

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +25,6 @@ type Flag struct {
 	Usage       string   // the help text, with the name of the value in back quotes
 	Value       any      // the default: a bool, int, int64, uint64, float64, time.Duration, Size, or []string for a repeatable flag
 	Env         string   // the environment variable that is read if the flag is not given
-	Lenient     bool     // a switch ignores an invalid value of Env, with a note; otherwise that is an error
 	Choices     []string // the allowed values of a text flag; nil allows any text
 	Min, Max    int      // the allowed range of an int flag; Max 0 means no upper limit
 	MayBeEmpty  bool     // a text flag accepts ""; otherwise that is refused, because it usually comes from an unset variable
@@ -47,9 +45,6 @@ func (f *Flag) TakesValue() bool {
 // Parser converts the flag to a urfave/cli flag.
 func (f *Flag) Parser() urfave.Flag {
 	env := strings.Fields(f.Env)
-	if f.ignoresEnv() {
-		env = nil
-	}
 	switch v := f.Value.(type) {
 	case bool:
 		return &urfave.BoolFlag{Name: f.Name, EnvVars: env, Value: v}
@@ -69,16 +64,6 @@ func (f *Flag) Parser() urfave.Flag {
 		return &urfave.GenericFlag{Name: f.Name, EnvVars: env, Value: (*durationValue)(&v)}
 	}
 	return &urfave.StringFlag{Name: f.Name, EnvVars: env}
-}
-
-// ignoresEnv reports whether the environment variable of a lenient switch has an invalid value.
-func (f *Flag) ignoresEnv() bool {
-	if !f.Lenient {
-		return false
-	}
-	text := os.Getenv(f.Env) // where urfave/cli reads it
-	_, err := strconv.ParseBool(text)
-	return text != "" && err != nil
 }
 
 // Size is a flag value for a number of bytes, such as 10GB, 512Mi or 5MB/s. Read it with Flags.Int64.

@@ -25,9 +25,7 @@ const (
 	TakesYes                        // accepts --yes
 	TakesDryRun                     // accepts --dry-run
 	TakesDataDir                    // accepts --data-dir, but sends no requests to a node
-	// TakesLenientYes accepts --yes, for a command that a release had without it. An invalid LANJOBS_YES must not begin to fail it.
-	TakesLenientYes
-	TakesCSV // accepts --output with the further format csv; use it instead of TakesOutput
+	TakesCSV                        // accepts --output with the further format csv; use it instead of TakesOutput
 )
 
 var (
@@ -56,7 +54,7 @@ func CommonFlags(t Takes) []Flag {
 		{TakesWait, Flag{Name: "wait", Value: false, Env: "LANJOBS_WAIT", Usage: "wait until the work has finished"}},
 		{TakesNode | TakesWait, Flag{Name: "timeout", Value: time.Duration(0), Env: "LANJOBS_TIMEOUT", Rare: true, Usage: "stop waiting after `TIME` (30s, 5m) with exit code 8"}},
 		{TakesSelector, Flag{Name: "selector", Short: "l", List: true, Env: "LANJOBS_SELECTOR", Usage: "show only items with these `LABELS`: group=encoders,os!=windows"}},
-		{TakesYes | TakesLenientYes, Flag{Name: "yes", Value: false, Short: "y", Env: "LANJOBS_YES", Lenient: t&TakesYes == 0, Rare: true, Usage: "do not ask for confirmation"}},
+		{TakesYes, Flag{Name: "yes", Value: false, Short: "y", Env: "LANJOBS_YES", Rare: true, Usage: "do not ask for confirmation"}},
 		{TakesDryRun, Flag{Name: "dry-run", Value: false, Short: "n", Env: dryRunVar, Usage: "check only, change nothing"}},
 		{TakesNode, Flag{Name: "cluster", Env: "LANJOBS_CLUSTER", Rare: true, Usage: "use cluster `NAME`, through the local node or a login"}},
 		{TakesNode | TakesDataDir, Flag{Name: "data-dir", Env: "LANJOBS_DATA_DIR", Rare: true, Usage: "use the node with data folder `DIR`"}},
@@ -102,15 +100,6 @@ func (c *Call) readOptions() (err error) {
 	}
 	c.Opt.Selector, err = ParseSelector(u.String("selector"))
 	return err
-}
-
-// noteIgnoredVariables names the environment variables that have no effect because of their value.
-func (c *Call) noteIgnoredVariables() {
-	for _, f := range c.Command.AllFlags() {
-		if f.ignoresEnv() {
-			c.Report.Note("lanjobs: note: %s has no effect, because it is neither 1 nor 0.", f.Env)
-		}
-	}
 }
 
 // OneOf returns an error unless word is empty or one of words.

@@ -31,7 +31,7 @@ The output of several tasks has STAGE/N in front of each line, and at a terminal
 If a part is missing, as when an attempt has printed more than keep_output, standard error says so.
 The exit code is then 1 if the output can be data: it has no prefixes, and goes to a file or pipe that standard error does not share.
 With -k or -o json, it is 0 only if the selected tasks have ended and nothing is missing, wherever the output goes. -k also needs their success.`,
-		Takes: command.TakesNode | command.TakesLenientYes,
+		Takes: command.TakesNode | command.TakesYes,
 		Flags: []command.Flag{
 			{Name: "follow", Value: false, Short: "f", Usage: "follow the output until the job has ended"},
 			{Name: "keep-order", Value: false, Short: "k", Usage: "print what run -k prints: each task's output whole, in the order of the list"},

@@ -50,7 +50,7 @@ says whether they run later. SKIPPED counts those left out because the previous 
 		{Name: "resume", Operands: "SCHEDULE…", Min: 1, Max: -1, Short: "resume schedules; runs that were due during the pause are skipped",
 			Takes: command.TakesNode | command.TakesOutput, Run: schedules.Each("", schedules.Act(apitype.ResumeSchedule, resumedText))},
 		{Name: "trigger", Operands: "SCHEDULE [NAME=VALUE…]", Min: 1, Max: -1, Short: "run a schedule now and print the id of the job",
-			Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesLenientYes, Run: runScheduleTrigger,
+			Takes: command.TakesNode | command.TakesOutput | command.TakesWait | command.TakesYes, Run: runScheduleTrigger,
 			Flags: []command.Flag{{Name: "scheduled-for", Usage: "planned `TIME` of the run, in the schedule's zone; a date alone picks the run of that day"}},
 			Long: `The schedule's overlap rule applies. With overlap: skip, the command fails with exit code 7 while an earlier run is active.
   id=$(lanjobs schedule trigger nightly)

@@ -268,10 +268,10 @@ func TestAScheduleDoesNotKeepYes(t *testing.T) {
 	}
 }
 
-func TestAnInvalidYesFailsOnlyWhatItHasAlwaysFailed(t *testing.T) {
+func TestAnInvalidYesIsRefused(t *testing.T) {
 	t.Setenv("LANJOBS_YES", "yes")
 	b := newFakeMachine(t)
-	b.expect(exit.Done, "run", "--detach", "--", "true")
-	b.wants("stderr", b.err.String(), "LANJOBS_YES has no effect")
+	b.expect(exit.BadUsage, "run", "--detach", "--", "true")
+	b.wants("stderr", b.err.String(), "LANJOBS_YES")
 	b.expect(exit.BadUsage, "cancel", "j000001")
 }
