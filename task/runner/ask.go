@@ -19,7 +19,7 @@ const answerTimeout = time.Minute
 // askGuard asks the guard about a running attempt.
 func (r *Runner) askGuard(a *attempt, m guard.Message) (_ guard.Message, answered bool) {
 	r.mu.Lock()
-	if a.ended || a.link == nil || !a.link.hello.Answers(m.Op) {
+	if a.ended || a.link == nil {
 		r.mu.Unlock()
 		return guard.Message{}, false
 	}

@@ -60,13 +60,8 @@ func (r *Runner) runSaver(a *attempt) {
 		cancel()
 		<-done
 	}
-	canLook := a.link != nil && a.link.hello.Looks
 	r.wg.Go(func() {
 		defer close(done)
-		if !canLook {
-			saver.Warn(ctx, task.Obstacle{Kind: task.ObstacleError, Detail: "an earlier version of lanjobs has started the task"})
-			return
-		}
 		saver.Run(ctx)
 	})
 }

@@ -6,12 +6,12 @@ import (
 )
 
 // Freeze stops the processes of an attempt until Thaw or Stop is called, or its lease is about to end. It returns false if the command does
-// not run, or if it runs under the guard of an earlier version, which cannot freeze.
+// not run.
 func (r *Runner) Freeze(x task.ExecutionID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a := r.attempts[x]
-	if a == nil || a.ended || !a.started || a.link == nil || !a.link.hello.Freezes {
+	if a == nil || a.ended || !a.started || a.link == nil {
 		return false
 	}
 	if a.frozenAt == 0 {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"lanjobs/task"
-	"lanjobs/task/runner/guard"
 	"lanjobs/task/system/systemtest/tier"
 )
 
@@ -148,13 +147,5 @@ func TestShellDoesNotNoticeAFreeze(t *testing.T) {
 	b.r.Thaw(x)
 	if b.exit(x); b.log(x, "stdout") != "0\n" {
 		t.Errorf("output %q", b.log(x, ""))
-	}
-}
-
-func TestGuardOfAnEarlierVersionCannotFreeze(t *testing.T) {
-	tier.Medium(t)
-	r := &Runner{attempts: map[task.ExecutionID]*attempt{"x": {started: true, link: &link{hello: guard.Hello{ID: "old"}}}}}
-	if r.Freeze("x") {
-		t.Error("the task counts as frozen, but its guard ignores the message")
 	}
 }

@@ -10,8 +10,7 @@ import (
 	"lanjobs/task/system/async"
 )
 
-// CanWatchLog reports whether WatchLogs notices the next output of an attempt. It does not before the task has started, after it has ended,
-// or under the guard of an older version.
+// CanWatchLog reports whether WatchLogs notices the next output of an attempt. It does not before the task has started, or after it has ended.
 func (r *Runner) CanWatchLog(x task.ExecutionID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,8 +47,8 @@ func (r *Runner) watchLog(q output.Query) (news <-chan struct{}, canWatch bool) 
 	return a.logNews.Changed(), true
 }
 
-// canWatchLog reports whether the attempt runs, under a guard that tells of new output. The caller holds Runner.mu. The attempt may be nil.
+// canWatchLog reports whether the attempt runs, and its guard is connected. The caller holds Runner.mu. The attempt may be nil.
 func (a *attempt) canWatchLog() bool {
 	isRunning := a != nil && a.started && !a.ended
-	return isRunning && a.link != nil && a.link.hello.WatchesLogs
+	return isRunning && a.link != nil
 }

@@ -97,5 +97,5 @@ func (r *Runner) hasOnlySlotQueue(l *link) bool {
 			}
 		}
 	}
-	return l.hello.HasSlotQueue
+	return true
 }

@@ -19,9 +19,6 @@ func (r *Runner) Lengthen(x task.ExecutionID, limits task.TimeLimits) {
 			return
 		}
 	}
-	if a.link != nil && !a.link.hello.Lengthens {
-		r.log.Warn("a task keeps its time limits, because it began under an earlier version of lanjobs", "execution", x)
-	}
 	a.limits = &limits
 	a.sendLimits()
 }

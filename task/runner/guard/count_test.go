@@ -4,8 +4,6 @@ import (
 	"io"
 	"os"
 	"testing"
-
-	"lanjobs/task/system/sysclock"
 )
 
 func TestWrittenBytesAreCountedHoweverLateTheyAreRead(t *testing.T) {
@@ -15,7 +13,7 @@ func TestWrittenBytesAreCountedHoweverLateTheyAreRead(t *testing.T) {
 	}
 	defer r.Close()
 	defer w.Close()
-	p := (&countedPipe{clock: sysclock.New(), opened: make(chan struct{})}).open(r)
+	p := (&countedPipe{opened: make(chan struct{})}).open(r)
 	ended := make(chan error, 1)
 	for i := range int64(500) {
 		if i == 10 {
