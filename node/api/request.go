@@ -202,9 +202,8 @@ const (
 	forwardWait = 4 * time.Second
 	// testHold is how long the test of a channel may take: a little longer than package notify waits for a service. Otherwise a silent
 	// service would look like a silent leader.
-	testHold   = 11 * time.Second
-	firstPause = 100 * time.Millisecond
-	maxPause   = time.Second
+	testHold = 11 * time.Second
+	maxPause = time.Second
 	// bodyWait is how long a client may take to send a request body. Only a few submits run at once, so slow ones could block the
 	// rest.
 	bodyWait       = 20 * time.Second

@@ -15,8 +15,7 @@ type Step struct {
 	source  snapshot
 	results []destination
 	verdict verdict
-	doubted string          // the path of the result that the verdict is about
-	stopped task.StopReason // entry.stopped at the time of the verdict
+	doubted string // the path of the result that the verdict is about
 	// mayBeMarker means that the doubted result was adopted empty, and that no result of its kind is known to have content.
 	mayBeMarker  bool
 	isNewDoubt   bool    // the manifest had no doubt about the item before this run
