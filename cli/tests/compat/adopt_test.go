@@ -14,19 +14,18 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
-	"lanjobs/task/format/legacy"
 	"lanjobs/task/spec/adopt"
 	"lanjobs/task/spec/validate"
 )
 
+// specOf returns a spec that a release has printed, without the former fields that it has shown beside today's.
 func specOf(t *testing.T, printed any) *task.Spec {
 	t.Helper()
 	text, _ := json.Marshal(printed)
-	var sent legacy.Spec
-	if err := json.Unmarshal(text, &sent); err != nil {
+	spec := &task.Spec{}
+	if err := json.Unmarshal(text, spec); err != nil {
 		t.Fatal(err)
 	}
-	spec, _ := sent.Today()
 	return spec
 }
 

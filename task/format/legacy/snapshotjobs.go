@@ -57,10 +57,7 @@ func (t *specTable) place(use specUse) *uint64 {
 	if n, known := t.byUse[use]; known {
 		return &n
 	}
-	spec := use.spec.translated()
-	if use.wake {
-		AddWake(spec, use.spec.wakes())
-	}
+	spec := use.spec.Today(use.wake)
 	text, err := json.Marshal(spec)
 	spec.Source = "" // a digest leaves out the job file's text
 	bare, bareErr := json.Marshal(spec)
