@@ -13,12 +13,8 @@ import (
 	"lanjobs/task"
 )
 
-// hiddenFailure succeeds only with the defaults of 0.13.0. It prints its secret, which that release has not masked.
-const hiddenFailure = `env: {PASSWORD: hunter2}
-run: |
-  echo "login $PASSWORD"
-  false | cat
-`
+// hiddenFailure succeeds only with the defaults of 0.13.0.
+const hiddenFailure = "run: false | cat\n"
 
 func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	old := harness.NewDesk(t, harness.Release(t, harness.NewestBelow(t, task.StrictDefaults.Level)).Exe)
@@ -32,6 +28,7 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	write("once.yaml", "name: once\nidempotency_key: first\nworkdir: "+old.Home+"\n"+hiddenFailure)
 	write("typed.yaml", "name: typed\nrun: echo 'a\\tb'\n")
 	write("page.yaml", "name: page\nworkdir: "+old.Home+"\nrun: echo \"sent\\t$OPTIONAL\" > paged\n")
+	write("leak.yaml", "name: leak\nretry: {attempts: 1}\nenv: {PASSWORD: hunter2}\nrun: echo login $PASSWORD >&2; false\n")
 	write("rows.csv", "x\n1\n")
 	stop := old.Serve("init", "--node-name", "mini", "--foreground")
 	old.Must("submit", "night.yaml", "tab.yaml")
@@ -39,6 +36,7 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	old.Must("schedule", "trigger", "tab", "--wait")
 	printed := old.Must("logs", "tab")
 	old.Must("submit", "--wait", "once.yaml")
+	old.Try("submit", "--wait", "leak.yaml") // its last lines are stored without a mask
 	once := idOf(old, "once")
 	old.Must("alerts", "channel", "add", "page", "job:page.yaml")
 	old.Must("run", "--schedule", "1d", "--name", "refused", "typed.yaml")
@@ -74,6 +72,15 @@ func TestStoredJobsGetTodaysDefaults(t *testing.T) {
 	}
 	mustFail(now, "retry", "once", "--all", "--yes", "--wait")
 	mustFail(now, "retry", "once", "--yes", "--wait", "--update", "--set", "timeout=1h")
+	viewer := harness.NewDesk(t, "lanjobs")
+	viewer.ByLogin = true
+	viewer.Must("login", now.Listen, "--token", strings.TrimSpace(now.Must("token", "create", "--role", "viewer", "-q")))
+	mustFail(now, "retry", "leak", "--yes", "--wait", "--update", "--set", "timeout=1h")
+	for d, want := range map[*harness.Desk]bool{now: true, viewer: false} {
+		if shown := answer(d, "show leak --attempts"); strings.Contains(shown, "login hunter2") != want {
+			t.Errorf("got %s, want the old secret only for the operator", shown)
+		}
+	}
 	if err := os.RemoveAll(old.Path("paged")); err != nil {
 		t.Fatal(err)
 	}
