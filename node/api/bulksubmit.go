@@ -79,13 +79,14 @@ func (r *lineReader) read(line []byte) *submission {
 	}
 	known := r.same[string(l.Spec)]
 	if known == nil {
-		spec, err := decodeSpec(l.Spec)
+		spec, note, err := decodeSpec(l.Spec)
 		if err != nil {
 			return refused(err)
 		}
 		if known, err = newSubmission(spec, l.Spec, r.now); err != nil {
 			return refused(err)
 		}
+		known.addNote(note)
 		r.same[string(l.Spec)] = known
 	}
 	if tail := ",\"spec\":" + string(l.Spec) + "}"; bytes.HasSuffix(line, []byte(tail)) {

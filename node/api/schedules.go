@@ -75,7 +75,7 @@ func (h *scheduleHandlers) edit(ctx context.Context, q *request, b apitype.EditB
 	if b.Revision == "" || len(b.Spec) == 0 {
 		return nil, invalidf("an edit needs the fields revision and spec")
 	}
-	spec, err := decodeSpec(b.Spec)
+	spec, _, err := decodeSpec(b.Spec)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func TestALongListIsCopiedOnlyIfItIsNotCanonical(t *testing.T) {
 	canonical, _ := json.Marshal(spec)
 	for last, want := range map[string]string{`"last"`: "shared", ` "last"`: "copied", `"l\u0061st"`: "copied", `"\ud800"`: "refused", "\"\xff\"": "refused", "null": "refused"} {
 		body, got := []byte(strings.Replace(string(canonical), `"last"`, last, 1)), "refused"
-		if sent, err := decodeSpec(body); err == nil {
+		if sent, _, err := decodeSpec(body); err == nil {
 			s, err := newSubmission(sent, body, time.Time{})
 			if err != nil || string(s.data) != string(canonical) {
 				t.Fatalf("%s: the stored JSON is not canonical: %v", last, err)

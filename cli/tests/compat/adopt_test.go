@@ -14,18 +14,19 @@ import (
 	"lanjobs/cli/tests/harness"
 	"lanjobs/task"
 	"lanjobs/task/format/apitype"
+	"lanjobs/task/format/legacy"
 	"lanjobs/task/spec/adopt"
 	"lanjobs/task/spec/validate"
 )
 
-// specOf returns a spec that a release has printed, without the former fields that it has shown beside today's.
 func specOf(t *testing.T, printed any) *task.Spec {
 	t.Helper()
 	text, _ := json.Marshal(printed)
-	spec := &task.Spec{}
-	if err := json.Unmarshal(text, spec); err != nil {
+	var sent legacy.Spec
+	if err := json.Unmarshal(text, &sent); err != nil {
 		t.Fatal(err)
 	}
+	spec, _ := sent.Today()
 	return spec
 }
 

@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -42,12 +41,7 @@ func TestStoredTextWithFormerKeysStaysUsable(t *testing.T) {
 	t.Parallel()
 	d := harness.NewDesk(t, "lanjobs")
 	restore(d, legacy.Commit)
-	printed := specWithAllFormerKeys(t)
-	if out, problem, code := d.Try("api", "jobs", "--type", transport.ContentTypeSpec, "--data", printed); code == 0 || !strings.Contains(out+problem, "idempotency_window") {
-		t.Errorf("a spec with former fields gives the exit code %d and %q, want a refusal that names the first", code, out+problem)
-	}
-	stored, _ := json.Marshal(specOf(t, decodeJSON(t, printed)))
-	d.Must("api", "jobs", "--type", transport.ContentTypeSpec, "--data", string(stored))
+	d.Must("api", "jobs", "--type", transport.ContentTypeSpec, "--data", specWithAllFormerKeys(t))
 	canBeSubmitted := func(text string) {
 		t.Helper()
 		if err := os.WriteFile(d.Path("shown.yaml"), []byte(text), 0o600); err != nil {

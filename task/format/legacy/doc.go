@@ -2,7 +2,7 @@
 // under the same numbers. Everything that lanjobs knows about it is here:
 //
 //	keys.go       its job-file keys, and what they mean today; jobfile.Migrated replaces them in stored text
-//	spec.go       its JSON fields; the API still writes those of a shown schedule
+//	spec.go       its JSON fields, which the API accepts beside today's; it writes only those of a shown schedule
 //	snapshot*.go  converts the state in one of its backups into snapshot format 1
 //	problem.go    the refusal of its data folders and machines, with the commands that carry them over
 //

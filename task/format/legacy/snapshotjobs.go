@@ -57,7 +57,10 @@ func (t *specTable) place(use specUse) *uint64 {
 	if n, known := t.byUse[use]; known {
 		return &n
 	}
-	spec := use.spec.Today(use.wake)
+	spec := use.spec.translated()
+	if use.wake {
+		AddWake(spec, use.spec.wakes())
+	}
 	text, err := json.Marshal(spec)
 	spec.Source = "" // a digest leaves out the job file's text
 	bare, bareErr := json.Marshal(spec)

@@ -153,7 +153,7 @@ func takeCodes(retry *yaml.Node, name string, codes *[]int) bool {
 	return true
 }
 
-// migrateWake replaces schedule.wake by the stage that legacy.Spec.Today adds. That stage inherits nothing: it must not wait for the machine that it
+// migrateWake replaces schedule.wake by the stage of legacy.AddWake. That stage inherits nothing: it must not wait for the machine that it
 // wakes, for example. So the other stages get the keys of the top level.
 func (e editor) migrateWake(root *yaml.Node) {
 	machines := valueOf(root, "schedule", "wake")

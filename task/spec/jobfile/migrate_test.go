@@ -13,6 +13,7 @@ import (
 	"testing/fstest"
 
 	"lanjobs/task"
+	"lanjobs/task/format/legacy"
 	"lanjobs/task/spec/adopt/adopttest"
 )
 
@@ -45,7 +46,7 @@ func TestMigratedTextMeansWhatItDidInTheLastReleaseThatAcceptedIt(t *testing.T) 
 		t.Fatalf("got %d job files for %d specs", len(files), len(specs))
 	}
 	for i, file := range files {
-		var printed task.Spec
+		var printed legacy.Spec
 		if err := json.Unmarshal([]byte(specs[i]), &printed); err != nil {
 			t.Fatal(err)
 		}
@@ -59,8 +60,9 @@ func TestMigratedTextMeansWhatItDidInTheLastReleaseThatAcceptedIt(t *testing.T) 
 			if len(diags) > 0 {
 				t.Fatal(Render("job.yaml", diags))
 			}
-			if got, want := comparableJSON(adopttest.Old(spec)), comparableJSON(&printed); got != want {
-				t.Errorf("got  %s\nwant %s", got, want)
+			want, note := printed.Today()
+			if got, want := comparableJSON(adopttest.Old(spec)), comparableJSON(want); got != want || note != "" {
+				t.Errorf("got  %s\nwant %s\n%s", got, want, note)
 			}
 			if again := Migrated(text); again != text {
 				t.Errorf("a second migration gives\n%s", again)
