@@ -24,7 +24,8 @@ func videoStep(st *task.StageSpec) string {
 // FitForUpdate lets today's film or blender update a stored job from before the keys on_slow and weights, which an update cannot add. It
 // removes these keys, which only make a job faster. It changes neither other jobs nor one that got such a key by --set.
 func FitForUpdate(spec, stored *task.Spec) {
-	if !spec.BuiltIn || stored.Newest().Level >= task.Speeds.Level {
+	hasKeys := func(st task.StageSpec) bool { return st.OnSlow != "" || st.WeightColumn != "" }
+	if !spec.BuiltIn || slices.ContainsFunc(stored.Stages, hasKeys) {
 		return
 	}
 	from := origin.Of(spec)
