@@ -103,12 +103,13 @@ unusual_places() {
 }
 
 step-test() { # the README's make test, without root, with only Go, make and the basic Unix tools, and in unusual places
-	local home=$work/user
+	local home=$work/user status=0
 	unusual_places "$home"
 	bash .ci/plain-user.sh "$home" env GO="$GO" STRICTGO_STEP=test STRICTGO_SKIPS=.ci/skips.txt STRICTGO_PASSED="$home/passed" \
-		STRICTGO_REST="$home/rest" make test
-	cp "$home/passed" "$STRICTGO_PASSED"
+		STRICTGO_REST="$home/rest" make test || status=$?
 	cp "$home/rest" "$work/rest"
+	cp "$home/passed" "$STRICTGO_PASSED"
+	return $status
 }
 
 step-test-slow() { # make test-slow, in unusual places; after the step test, only the tests that it has not played in full
