@@ -9,6 +9,7 @@ import (
 	"lanjobs/task/spec/origin"
 	"lanjobs/task/spec/runline"
 	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -76,7 +77,8 @@ func Channel(ch task.Channel) (task.Channel, []Change) {
 		}
 		st.Strict = false
 		st.GuardsFiles = false
-		if hasOnlyShScripts(st) {
+		mayFail := strings.ContainsAny(st.Run+st.Setup, "$|") // any other script needs no sh, and may be one for Windows
+		if hasOnlyShScripts(st) && mayFail {
 			setSh(spec, st)
 		}
 	}
@@ -98,8 +100,14 @@ func CheckUpdate(job task.JobID, stored *task.Spec) error {
 func isForDefaultSh(st *task.StageSpec) bool {
 	_, hasFirstLine := shell.Shebang(st.Run)
 	isForSh := !hasFirstLine && shell.WrittenFor(st) != "pwsh"
-	return shell.Chooses(st) && isForSh && !jobfile.RunsOnlyOnWindows(st)
+	isForWindows := jobfile.RunsOnlyOnWindows(st) || shell.WrittenFor(st) == "" && windowsPath().MatchString(st.Run)
+	return shell.Chooses(st) && isForSh && !isForWindows
 }
+
+var (
+	windowsPath = lazy.Regexp(`(^|[\s"'])([A-Z]:\\|\\\\\w+\\)`)
+	tabOrBreak  = lazy.Regexp(`\\[tn]`)
+)
 
 // scriptsOf returns the script and the setup of an old stage, as far as they get the strict shell.
 func scriptsOf(st *task.StageSpec) (scripts []string) {
@@ -115,7 +123,22 @@ func scriptsOf(st *task.StageSpec) (scripts []string) {
 
 // echoesEscape reports whether the strict shell would print something else for a stage, without an error.
 func echoesEscape(st *task.StageSpec) bool {
-	return slices.ContainsFunc(scriptsOf(st), func(script string) bool { return shell.EchoWithEscape(script) > 0 })
+	return slices.ContainsFunc(scriptsOf(st), func(script string) bool {
+		return shell.EchoWithEscape(script) > 0 || echoesEscapeOfVariable(script, st.Env)
+	})
+}
+
+// echoesEscapeOfVariable reports whether a script echoes a variable to which it, or env, gives a \t or a \n.
+func echoesEscapeOfVariable(script string, env []task.KV) bool {
+	values := slices.Clone(env)
+	var echoed []string
+	for _, call := range shell.OutlineOf(script).Calls {
+		values = append(values, call.Assigns...)
+		if len(call.Words) > 0 && call.Words[0] == "echo" {
+			echoed = append(echoed, task.VarsIn(strings.Join(call.Words, " "))...)
+		}
+	}
+	return slices.ContainsFunc(values, func(v task.KV) bool { return slices.Contains(echoed, v.Name) && tabOrBreak().MatchString(v.Value) })
 }
 
 // keepsSh reports whether a stage gets shell: sh. Only that prints the same on each machine, because the echo of sh differs between systems.

@@ -56,6 +56,9 @@ func TestAnOldSpecBecomesWhatItsFileMeansToday(t *testing.T) {
 		{echo, "shell: sh", "a pipe still hides"},
 		{"command: [x]\nsetup: echo 'a\\n'", "shell: sh", "a pipe still hides"},
 		{"stages:\n- name: a\n  run: x\n- name: b\n  " + echo, "shell: sh", "Stage b: The script has an echo"},
+		{`run: msg="a\nb"; echo "$msg"`, "shell: sh", "a pipe still hides"},
+		{"env: {SEP: '\\t'}\nrun: echo a${SEP}b", "shell: sh", "a pipe still hides"},
+		{`run: format='%s\n'; printf "$format" a; echo "$HOME"`, "", "!echo"},
 		{echo + "\nshell: bash", "", "!echo"},
 		{"run: echo C:\\temp\nplacement: {require: [os=windows]}", "", "!echo"},
 		{"run: x\nimage: alpine", "", "!writable"},
@@ -93,6 +96,12 @@ func TestASetupDoesNotTakeTheInterpreterOfItsScript(t *testing.T) {
 	old := stored(t, "setup: echo 'a\\n'\nrun: |\n  #!/usr/bin/perl\n  print 1")
 	if shell, changes := Spec(old).Stages[0].Shell, said(Changes(old)); shell != "auto" || !strings.Contains(changes, "prints a backslash") {
 		t.Errorf("got the shell %s and the changes\n%s\nwant auto, and the echo named", shell, changes)
+	}
+}
+
+func TestAScriptWithAPathOfWindowsKeepsItsPowerShell(t *testing.T) {
+	if got := Spec(stored(t, `run: echo "copying to D:\backup"`)); got.Stages[0].Shell == "sh" {
+		t.Error("got shell: sh, which a PC lacks")
 	}
 }
 

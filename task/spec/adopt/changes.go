@@ -89,7 +89,7 @@ var rules = []struct {
 	{
 		func(p stagePair) bool { return len(scriptsOf(p.was)) > 0 && !keepsSh(p.was) },
 		"A failed program in a pipe or an unset variable fails the script",
-		"Write ${NAME:-} for an optional variable, or set shell: sh",
+		"Write ${NAME:-} for an optional variable, or begin the script with #!/bin/sh",
 	},
 	{
 		func(p stagePair) bool { return !p.was.Strict && shell.WrittenFor(p.was) == "bash" },
