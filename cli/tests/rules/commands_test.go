@@ -110,6 +110,7 @@ var noAdvice = map[string]string{
 	"cli/localnode/service/scm_windows.go": "lanjobs node",          // the name of the service
 	"cli/files/transfer/upload.go":         "lanjobs ",              // the subject of a sentence
 	"task/spec/jobfile/help.go":            "",                      // help
+	"task/spec/adopt/changes.go":           "lanjobs task ",         // searched in a script
 	"task/runner/preflight/powershell.go":  "$PSNative",             // a script
 	"transport/identity/token.go":          "lanjobs join token",    // an input of a hash
 	"transport/join/pair.go":               "lanjobs login pairing", // the same

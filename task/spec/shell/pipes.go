@@ -183,5 +183,5 @@ func (all functions) hasOtherWork(member *syntax.Stmt) bool {
 // whose input is redirected.
 func mustReadAll(member *syntax.Stmt) bool {
 	program, _ := behindWrappers(wordsOf(member))
-	return slices.ContainsFunc(member.Redirs, setsInput) || listed("ssh docker podman kubectl psql mysql mariadb sqlite3", program)
+	return slices.ContainsFunc(member.Redirs, setsInput) || listed("docker kubectl mariadb mysql podman psql sqlite3 ssh", program)
 }
