@@ -23,9 +23,9 @@ func (d HandlerConn) RoundTrip(req *http.Request) (*http.Response, error) {
 	rw := &pipedResponse{header: http.Header{}, body: w, began: make(chan struct{})}
 	go func() {
 		defer cancel()
-		d.Handler.ServeHTTP(rw, inner)
+		err := d.serve(rw, inner)
 		rw.WriteHeader(http.StatusOK)
-		w.Close()
+		w.CloseWithError(err)
 	}()
 	select {
 	case <-rw.began:
@@ -37,6 +37,21 @@ func (d HandlerConn) RoundTrip(req *http.Request) (*http.Response, error) {
 		Status: fmt.Sprintf("%d %s", rw.code, http.StatusText(rw.code)), StatusCode: rw.code, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: rw.sent, Body: &pipedBody{r, cancel}, ContentLength: -1, Request: req,
 	}, nil
+}
+
+// serve calls the handler. If that breaks off its response, it returns the error that a broken connection would give.
+func (d HandlerConn) serve(w http.ResponseWriter, req *http.Request) (err error) {
+	defer func() {
+		switch cause := recover(); cause {
+		case nil:
+		case http.ErrAbortHandler:
+			err = io.ErrUnexpectedEOF
+		default:
+			panic(cause)
+		}
+	}()
+	d.Handler.ServeHTTP(w, req)
+	return nil
 }
 
 // pipedBody is a response body whose Close also cancels the handler's context.
