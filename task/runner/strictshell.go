@@ -156,6 +156,8 @@ func (s strictScript) explainUnset(unset unsetVariable) string {
 		return fmt.Sprintf("a variable is not set (%s); the log names it. %s", place, allow)
 	case strings.HasSuffix(unset.name, "[@]"), strings.HasSuffix(unset.name, "[*]"): // before bash 4.4
 		return fmt.Sprintf(`the array %[1]s is empty or not set (%[2]s). If it may be empty, write ${%[1]s[@]+"${%[1]s[@]}"}`, unset.name[:len(unset.name)-3], place)
+	case unset.name == "LANJOBS_SCHEDULED_FOR":
+		return fmt.Sprintf("%s is not set (%s), because no schedule has started this job. Submit it, and then try it: lanjobs schedule trigger NAME", unset.name, place)
 	case strings.HasPrefix(unset.name, "LANJOBS_"):
 		return fmt.Sprintf("%s is not set (%s), because this task has no such value. If it may be empty, write ${%[1]s:-}", unset.name, place)
 	}
@@ -203,5 +205,5 @@ func (s strictScript) advice() string {
 			return ""
 		}
 	}
-	return ". Only if the failure is expected, as of grep without a match, " + pipeFix
+	return ". Only if the failure is expected, " + pipeFix
 }

@@ -29,6 +29,7 @@ echo 'exec -a saver sh "$OUT/saver"' > "$OUT/save"; exec >> "$OUT/log"; `
 		"behind another shell":    exitTrap + `sh -c 'bash "$OUT/save" & wait'; echo on`,
 		"in a pipe":               exitTrap + `bash "$OUT/save" | cat; echo on`,
 		"the trap of a member":    `main() { ` + exitTrap + `bash "$OUT/save" & wait; }; main >> "$OUT/log" | cat; echo on`,
+		"with a log through tee":  `exec > >(tee) 2>&1; trap 'code=$?; echo ending; echo "code $code" >> "$OUT/log"' EXIT; sh -c 'bash "$OUT/save" 2>/dev/null & wait'`,
 		"under timeout":           exitTrap + `timeout 1h bash "$OUT/save"; echo on`,
 		"beside a deaf helper":    exitTrap + `(trap '' TERM; exec sleep 600) & bash "$OUT/save"; echo on`,
 		"a trap of another file":  "cat > lib <<'END'\n" + exitTrap + "\nEND\n" + `. ./lib; bash "$OUT/save" & wait; echo on`,

@@ -12,6 +12,8 @@ import (
 	"lanjobs/cli/terminal/report"
 	"lanjobs/task"
 	"lanjobs/task/spec/origin"
+	"lanjobs/task/spec/shell"
+	"lanjobs/task/text/lazy"
 	"lanjobs/task/text/paste"
 )
 
@@ -93,6 +95,10 @@ func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*
 		return nil, c.Usage("%s has a schedule of its own, so it takes no --schedule. %s", file, e.submitHint(report.SubmitSchedule))
 	}
 	if specs[0].Schedule != nil {
+		if name := emptiedVariable(specs[0]); name != "" {
+			return nil, c.Usage("%s reads $%s, which would be empty in this run. Submit it, and try it with %s. If the value may be empty, write ${%[2]s:-} in a script.",
+				file, name, paste.Command("lanjobs schedule trigger %s --wait", specs[0].Name))
+		}
 		c.Report.Note("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
 		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {
 			if strings.Contains(origin.Of(specs[0]).File(), name) {
@@ -108,4 +114,22 @@ func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*
 func (e *Executor) submitHint(kind report.StepKind, flags ...string) report.Step {
 	kept := e.call.RetypeOnly("set", "upload", "dry-run", "cluster", "data-dir")
 	return report.Typing(kind, paste.Command("lanjobs submit %s", slices.Concat(e.request.Operands, kept, flags)))
+}
+
+// variableOfSchedule matches such a variable where it has no default.
+var variableOfSchedule = lazy.Regexp(`\$\{?(LANJOBS_SCHEDULED_FOR|LANJOBS_AFTER_JOB_ID)([^\w:+?=-]|:\d|$)`)
+
+// emptiedVariable returns a variable of a schedule that a job would take for empty without one, as in rm -r "reports/$LANJOBS_SCHEDULED_FOR".
+// The strict shell stops at it instead.
+func emptiedVariable(spec *task.Spec) string {
+	for _, st := range spec.Stages {
+		texts := slices.Concat(st.Command, []string{st.Workdir}, task.Map(st.Env, func(kv task.KV) string { return kv.Value }))
+		if !shell.IsStrict(&st) {
+			texts = append(texts, st.Run)
+		}
+		if match := variableOfSchedule().FindStringSubmatch(strings.Join(texts, "\n")); match != nil {
+			return match[1]
+		}
+	}
+	return ""
 }

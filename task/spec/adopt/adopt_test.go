@@ -59,6 +59,8 @@ func TestAnOldSpecBecomesWhatItsFileMeansToday(t *testing.T) {
 		{`run: msg="a\nb"; echo "$msg"`, "shell: sh", "a pipe still hides"},
 		{"env: {SEP: '\\t'}\nrun: echo a${SEP}b", "shell: sh", "a pipe still hides"},
 		{`run: format='%s\n'; printf "$format" a; echo "$HOME"`, "", "!echo"},
+		{"command: [sh, -c, 'dump | gzip']", "", "a pipe still hides"},
+		{"command: [bash, -o, pipefail, -c, 'dump | gzip']", "", "!pipe"},
 		{echo + "\nshell: bash", "", "!echo"},
 		{"run: echo C:\\temp\nplacement: {require: [os=windows]}", "", "!echo"},
 		{"run: x\nimage: alpine", "", "!writable"},

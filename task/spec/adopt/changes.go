@@ -102,6 +102,11 @@ var rules = []struct {
 		"Write printf, and remove shell: sh",
 	},
 	{
+		func(p stagePair) bool { return hasPipeWithoutPipefail(p.was.Command) },
+		"The command keeps its shell, in which a pipe still hides a failure",
+		"Start it with bash -o pipefail -c",
+	},
+	{
 		func(p stagePair) bool { return echoesEscape(p.was) && !keepsSh(p.was) },
 		"An echo prints a backslash as it is",
 		"Write printf",
@@ -153,6 +158,11 @@ var rules = []struct {
 		"A run whose machines were off for longer than missed_within is dropped",
 		"To run it late, remove that key",
 	},
+}
+
+func hasPipeWithoutPipefail(command []string) bool {
+	script, _ := shell.InlineScript(command)
+	return len(shell.OutlineOf(script).Pipes) > 0 && !strings.Contains(strings.Join(command, " "), "pipefail")
 }
 
 // finishedWithinGrace reports whether an old stage has taken exit code 0 after a stop for a success, without saying so.

@@ -60,7 +60,7 @@ func Checked(st *task.StageSpec) string {
 		isNeeded bool
 		command  string
 	}{
-		{c.hasPipes && c.traps.needStopHandler(), stopHandler},
+		{c.hasPipes && c.traps.needStopHandler(), c.traps.stopHandler()},
 		{c.needsPipefail, "set -o pipefail"},
 		{c.leavesPosix, "_lanjobs_leave_posix"},
 		{len(c.before) > 0 && c.traps.awaitMembers(), "_lanjobs_outlasts=1"},

@@ -38,6 +38,7 @@ func sourcesFile(s *syntax.Stmt) bool {
 type traps struct {
 	handlesExit, handlesError bool
 	handlesTerm, ignoresTerm  bool
+	writesToProcess           bool // as after exec > >(tee log)
 	areUnknown                bool // it runs code from elsewhere, which may set any
 }
 
@@ -51,6 +52,7 @@ func trapsOf(file *syntax.File) (t traps) {
 		t.handlesExit = t.handlesExit || setsTrap(words, exitSignals)
 		t.handlesError = t.handlesError || setsTrap(words, "ERR")
 		t.areUnknown = t.areUnknown || sourcesFile(s) || programOf(s) == "eval"
+		t.writesToProcess = t.writesToProcess || programOf(s) == "exec" && has(s, is[*syntax.ProcSubst])
 		if setsTrap(words, termSignals) {
 			t.handlesTerm = t.handlesTerm || actionOf(words) != ""
 			t.ignoresTerm = t.ignoresTerm || actionOf(words) == ""
@@ -65,10 +67,16 @@ func (t traps) needStopHandler() bool { return (t.handlesExit || t.areUnknown) &
 // that pipeline still save, and one that a member has set would run with $? = 0.
 func (t traps) awaitMembers() bool { return (t.handlesTerm || t.needStopHandler()) && !t.ignoresTerm }
 
-// stopHandler lets SIGTERM run the EXIT trap with $? = 143, but only after the script's programs have ended: with train & wait, that trap
+// stopHandler returns the code that lets SIGTERM run the EXIT trap with $? = 143, but only after the script's programs have ended: with train & wait, that trap
 // must not delete the folder into which train still saves. The shell cannot tell when they have, so it stops itself, and
 // process.Stop.ResumeShell continues it.
-const stopHandler = `trap '{ [ ! -e "${LANJOBS_STOP-}" ] || kill -STOP $$; } 2>/dev/null; exit 143' TERM`
+func (t traps) stopHandler() string {
+	const rest = `{ [ ! -e "${LANJOBS_STOP-}" ] || kill -STOP $$; } 2>/dev/null; `
+	if t.writesToProcess { // the stop ends that process too, and the next write would end the shell or its trap
+		return `trap : PIPE; trap '` + rest + `exec >/dev/null 2>&1; exit 143' TERM`
+	}
+	return `trap '` + rest + `exit 143' TERM`
+}
 
 // HasStopHandler reports whether Checked gives a stage's script the handler with which its shell stops itself at SIGTERM.
 func HasStopHandler(st *task.StageSpec) bool {
