@@ -96,8 +96,8 @@ func (e *Executor) loadSingleJob(ctx context.Context, given *loader.Operands) (*
 	}
 	if specs[0].Schedule != nil {
 		if name := emptiedVariable(specs[0]); name != "" {
-			return nil, c.Usage("%s reads $%s, which would be empty in this run. Submit it, and try it with %s. If the value may be empty, write ${%[2]s:-} in a script.",
-				file, name, paste.Command("lanjobs schedule trigger %s --wait", specs[0].Name))
+			return nil, c.Usage("%s reads $%s, which would be empty in this run. Submit it, and trigger its schedule. "+
+				"If the value may be empty, write ${%[2]s:-} in a script.", file, name)
 		}
 		c.Report.Note("lanjobs: ignoring the schedule in %s; the job runs once, now.", file)
 		for _, name := range []string{"LANJOBS_SCHEDULED_FOR", "LANJOBS_AFTER_JOB_ID"} {

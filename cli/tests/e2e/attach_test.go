@@ -211,7 +211,7 @@ func TestProcAttachedLosesNoWorkInSilence(t *testing.T) {
 		{"true", leavesWork, 125, "killed them: tail"},
 		{"true", leavesWork + " exit 3", 3, ""},
 		{"true", leavesDaemon, 0, ""},
-		{"false | cat", "true", 125, "pipeline"},
+		{"false | cat", "true", 125, "in a pipe"},
 	} {
 		_, diag, code := l.CLI(l.Nodes[0], "", "run", "--attach", "--set", "stop_grace=1s", "--setup", c.setup, "--", "sh", "-c", c.script)
 		if code != c.code || !strings.Contains(diag, c.says) {
