@@ -165,7 +165,7 @@ func (g *guard) take(m *Message) {
 	a := &attempt{x: m.X, launch: *m.Launch, record: m.Blob, deadlines: *m.Deadlines}
 	a.beganWithStallTimeout = a.launch.StallTimeout > 0
 	if a.launch.CountsStdout {
-		a.stdout = &countedPipe{opened: make(chan struct{})}
+		a.stdout = &countedPipe{clock: g.clock, opened: make(chan struct{})}
 	}
 	g.held[a.x] = a
 	g.running++

@@ -4,11 +4,13 @@ import (
 	"os"
 	"sync"
 
+	"lanjobs/task"
 	"lanjobs/task/runner/output"
 )
 
 // countedPipe reads the standard output of a batch. It knows how much the task has written, however late the guard reads it.
 type countedPipe struct {
+	clock  task.Clock
 	opened chan struct{} // closed when file is set
 	file   *os.File
 

@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"testing"
+
+	"lanjobs/task/system/sysclock"
 )
 
 func TestWrittenBytesAreCountedHoweverLateTheyAreRead(t *testing.T) {
@@ -13,7 +15,7 @@ func TestWrittenBytesAreCountedHoweverLateTheyAreRead(t *testing.T) {
 	}
 	defer r.Close()
 	defer w.Close()
-	p := (&countedPipe{opened: make(chan struct{})}).open(r)
+	p := (&countedPipe{clock: sysclock.New(), opened: make(chan struct{})}).open(r)
 	ended := make(chan error, 1)
 	for i := range int64(500) {
 		if i == 10 {
