@@ -95,6 +95,7 @@ type checker struct {
 	choices     choices
 
 	inPipe         map[*syntax.Stmt]bool // the parts of longer pipelines, which may look like pipelines themselves
+	beforeAndOr    map[*syntax.Stmt]bool // the left sides of && and ||
 	needsPipefail  bool                  // a pipeline gets no checks, and the script would lack that option
 	hasGuardedTrap bool
 	hasExited      bool // what follows an exit is data, as in a script that unpacks itself
@@ -115,6 +116,7 @@ func newChecker(st *task.StageSpec, script string, file *syntax.File) *checker {
 		reports:     reportsOf(file, known),
 		traps:       trapsOf(file),
 		choices:     choicesOf(file, script),
+		beforeAndOr: map[*syntax.Stmt]bool{},
 		inPipe:      map[*syntax.Stmt]bool{},
 	}
 }
@@ -129,6 +131,8 @@ func (c *checker) visit(node syntax.Node) bool {
 		return !c.choices.tracesFunctions || c.checkWithoutFunctions(n)
 	case *syntax.FuncDecl: // another shell, which lacks checks.sh, may get its text
 		return !c.choices.exports(n) || c.checkWithoutFunctions(n)
+	case *syntax.BinaryCmd:
+		c.beforeAndOr[n.X] = !isPipe(n)
 	case *syntax.ParamExp: // bash 3.2 ends it at the first }
 		return false
 	case *syntax.CmdSubst:

@@ -11,7 +11,7 @@ import (
 // checkForOldShells checks a statement that is no pipeline.
 func (c *checker) checkForOldShells(s *syntax.Stmt) {
 	start, end := extentOf(s)
-	isTested := c.roleOf(s).isCondition
+	isTested := c.roleOf(s).isCondition || c.beforeAndOr[s] // -e does not apply, and a check would only slow a loop
 	switch command := s.Cmd.(type) {
 	case *syntax.CallExpr: // after a fatal error, bash 3.2 exits with 0 if it has an EXIT trap
 		if !c.inPipe[s] && (sourcesFile(s) || setsTrap(wordsOf(s), exitSignals)) {
